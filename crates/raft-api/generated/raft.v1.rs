@@ -325,6 +325,9 @@ pub struct StatusResponse {
     /// Why the node is turning clients away to the other nodes. Empty if it is serving them.
     #[prost(string, tag = "38")]
     pub shedding_reason: ::prost::alloc::string::String,
+    /// The node's leader priority.
+    #[prost(uint32, tag = "39")]
+    pub priority: u32,
 }
 /// A stage of a write, as measured by this node.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
@@ -4012,6 +4015,19 @@ pub struct PeerExtension {
     pub report: ::core::option::Option<PeerReport>,
     #[prost(message, optional, tag = "8")]
     pub disk_space: ::core::option::Option<PeerDiskSpace>,
+    #[prost(message, optional, tag = "9")]
+    pub priority: ::core::option::Option<PeerPriority>,
+}
+/// A voter's leader priority, if it is above 0.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct PeerPriority {
+    #[prost(uint32, tag = "1")]
+    pub priority: u32,
+    /// Changes when the voter restarts.
+    #[prost(fixed64, tag = "2")]
+    pub process: u64,
+    #[prost(uint64, tag = "3")]
+    pub uptime_s: u64,
 }
 /// The follower's disk space in bytes, which limits the leader's quota.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]

@@ -86,6 +86,8 @@ pub struct NodeConfig {
     pub http: String,
     /// The name in etcd's member list.
     pub name: String,
+    /// Leadership moves to the healthy voter with the highest priority.
+    pub priority: u32,
     /// The listen addresses. For an empty list, see [`ClusterSpec::listen_lists`].
     pub listen: ListenLists,
     /// Additional environment variables for the node's process.

@@ -123,6 +123,7 @@ impl ClusterSection {
             client,
             http,
             name,
+            priority: node.priority.unwrap_or(0),
             listen: listen::lists(source, position, node.listen.unwrap_or_default())?,
             env,
             args: node.args.unwrap_or_default(),

@@ -91,6 +91,9 @@ pub(super) struct Node {
     pub(super) http: Option<String>,
     /// A unique name for the node, shown in etcd's member list. Default: `n` followed by the ID.
     pub(super) name: Option<String>,
+    /// Leadership moves to the healthy voter with the highest priority. A node reads its own when
+    /// it starts. Default: 0.
+    pub(super) priority: Option<u32>,
     pub(super) listen: Option<Listen>,
     /// Environment variables that chaos-ctl sets for the node.
     pub(super) env: Option<BTreeMap<String, String>>,

@@ -74,7 +74,7 @@ fn raw_node(id: NodeId, addr: Option<&str>) -> raw::Node {
 }
 
 /// Returns the configuration that a node `{id: ID, addr: ADDR}` would have in this file. If the
-/// file lists the node, it keeps its name and its listen addresses.
+/// file lists the node, it keeps its name, priority and listen addresses.
 pub(super) fn joining_node(
     config: &ClusterSpec,
     id: NodeId,
@@ -87,7 +87,9 @@ pub(super) fn joining_node(
     set_data_dirs(source, &mut nodes, base, &cluster.name, data_dir)?;
     let node = nodes.pop().expect("it was just pushed");
     Ok(match config.node(id).cloned() {
-        Some(NodeConfig { name, listen, .. }) => NodeConfig { name, listen, ..node },
+        Some(NodeConfig { name, priority, listen, .. }) => {
+            NodeConfig { name, priority, listen, ..node }
+        }
         None => node,
     })
 }

@@ -29,10 +29,12 @@ pub struct Config {
     pub election_jitter: Duration,
     /// Whether followers skip the election timeout when the leader's process is known to have
     /// exited. If enabled, the followers of an unresponsive leader also divide `election_jitter`
-    /// into slots, in ID order.
+    /// into slots, in the order of their priorities and IDs.
     pub fast_failover: bool,
-    /// The delay between campaigns in a fast failover. Followers campaign in ID order to avoid a
-    /// split vote.
+    /// Leadership moves to the healthy voter with the highest priority.
+    pub priority: u32,
+    /// The delay between campaigns in a fast failover. Followers campaign one after another to
+    /// avoid a split vote.
     pub failover_stagger: Duration,
     /// The maximum size of the entries in an AppendEntries message (a single entry always fits).
     pub append_bytes_max: usize,
@@ -88,6 +90,7 @@ impl Config {
             election_timeout: Duration::from_millis(300),
             election_jitter: Duration::from_millis(300),
             fast_failover: true,
+            priority: 0,
             failover_stagger: Duration::from_millis(20),
             append_bytes_max: 1 << 20,
             append_entries_max: 4096,

@@ -341,6 +341,7 @@ impl Node {
         self.undecided = 0;
         self.complete_transfer(self.config.id);
         self.emit_role_change();
+        self.priorities.set_leader(self.config.id, self.now);
         let event =
             Event::LeaderChanged { leader: Some(self.config.id), term: self.hard_state.term };
         self.effects.events.push(event);

@@ -1,5 +1,5 @@
-//! Extensions: the optional messages of commit delegation, log eviction, the divergence check and
-//! the quota.
+//! Extensions: the optional messages of commit delegation, log eviction, the divergence check, the
+//! quota and leader priorities.
 //!
 //! Unlike a [`Message`](crate::Message), an extension never introduces a member, a term or a
 //! leader. Neither safety nor liveness may depend on its delivery.
@@ -55,6 +55,19 @@ pub enum ExtensionBody {
         /// Whether only deletions can keep the follower's disk from filling up.
         is_short: bool,
     },
+    /// The sender would like to lead. It is valid in any term.
+    Priority(Announcement),
+}
+
+/// A voter's leader priority.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Announcement {
+    /// See [`Config::priority`].
+    pub priority: u32,
+    /// A number that changes when the voter restarts.
+    pub process: u64,
+    /// The seconds since it started.
+    pub uptime_s: u64,
 }
 
 /// A summary of a member's state. Members that have applied the same entries have equal ones.
@@ -94,6 +107,12 @@ impl Node {
     }
 
     pub(crate) fn on_extension(&mut self, extension: Extension) {
+        // Followers may never have exchanged a message, and so cannot verify each other.
+        if let ExtensionBody::Priority(announcement) = extension.body
+            && (extension.cluster, extension.to) == (self.config.cluster, self.config.id)
+        {
+            return self.on_priority(extension.from, announcement);
+        }
         if !self.accepts_extension(&extension) || self.leader() != Some(extension.from) {
             return;
         }
@@ -104,7 +123,8 @@ impl Node {
             | ExtensionBody::RequestCheck
             | ExtensionBody::Check(_)
             | ExtensionBody::Report(..)
-            | ExtensionBody::DiskSpace { .. } => (),
+            | ExtensionBody::DiskSpace { .. }
+            | ExtensionBody::Priority(_) => (),
         }
     }
 
@@ -128,6 +148,7 @@ impl fmt::Display for Extension {
             ExtensionBody::RequestCheck => f.write_str("RequestCheck"),
             ExtensionBody::Check(index) => write!(f, "Check {index}"),
             ExtensionBody::Report(index, state) => write!(f, "Report {index} {:016x}", state.hash),
+            ExtensionBody::Priority(voter) => write!(f, "Priority {}", voter.priority),
             ExtensionBody::DiskSpace { size, available, is_short } => {
                 write!(f, "DiskSpace {available} of {size} short={is_short}")
             }

@@ -2,14 +2,17 @@
 //!
 //! When a process exits, the operating system immediately closes its sockets and refuses new
 //! connections. A follower that observes both forgets the leader without changing its term. To
-//! avoid a split vote, each voter has a time *slot*, assigned in ID order, in which it then sends
-//! PreVote. The other nodes grant it only if they have lost the leader as well, or if their
-//! election timeout has expired, so a broken link is harmless. Safety never depends on when an
-//! election starts, so a false crash hint costs at most an election.
+//! avoid a split vote, each voter has a time *slot*, assigned by priority and ID, in which it then
+//! sends PreVote.
+//!
+//! The other nodes grant it only if they have lost the leader as well, or if their election timeout
+//! has expired, so a broken link is harmless. Safety never depends on when an election starts, so a
+//! false crash hint costs at most an election.
 //!
 //! A paused or partitioned leader gives no such hint. Its followers wait for an election timeout,
 //! and then also stagger their campaigns.
 
+use core::cmp::Reverse;
 use core::time::Duration;
 
 use crate::effects::Event;
@@ -60,7 +63,7 @@ impl Node {
     }
 
     /// Picks the time at which this node campaigns if it hears nothing more from `leader`. The
-    /// other voters divide the jitter range into equal slots, in ID order. The first thus starts
+    /// other voters divide the jitter range into equal slots, in order. The first thus starts
     /// earlier than with a random timeout, and wins before the second starts.
     pub(crate) fn random_follower_deadline(&mut self, leader: NodeId) -> Instant {
         let voters = &self.members.active().voters;
@@ -109,7 +112,7 @@ impl Node {
         self.config.failover_stagger.max(latency_share)
     }
 
-    /// Picks the start time of this node's campaign. The remaining voters campaign in ID order,
+    /// Picks the start time of this node's campaign. The remaining voters campaign in order,
     /// with a little jitter. Usually the first wins before the second starts.
     pub(crate) fn staggered_deadline(&mut self, from: Instant, excluded: NodeId) -> Instant {
         let slot = self.slot(excluded);
@@ -126,8 +129,10 @@ impl Node {
             Some((exited, _)) if self.is_leader_lost() => Some(exited),
             Some(_) | None => self.leader(),
         };
-        let precedes =
-            |id: &&NodeId| **id < self.config.id && **id != excluded && Some(**id) != leader;
+        let rank = |id: NodeId| (Reverse(self.priority_of(id)), id);
+        let precedes = |id: &&NodeId| {
+            rank(**id) < rank(self.config.id) && **id != excluded && Some(**id) != leader
+        };
         let slot = self.members.active().voters.iter().filter(precedes).count();
         u32::try_from(slot).unwrap_or(u32::MAX)
     }

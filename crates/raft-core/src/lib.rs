@@ -130,6 +130,7 @@ mod node;
 pub mod pack;
 mod peers;
 mod pending_writes;
+mod priority;
 mod process_fence;
 mod progress;
 mod quorum;
@@ -151,7 +152,7 @@ pub use effects::{
 };
 pub use entries::Entries;
 pub use error::RestoreError;
-pub use extension::{Delegation, Extension, ExtensionBody, Fingerprint};
+pub use extension::{Announcement, Delegation, Extension, ExtensionBody, Fingerprint};
 pub use input::{Input, MembershipChange, Proposal};
 pub use membership::{MEMBERS_MAX, Member, MemberId, Membership};
 pub use message::{

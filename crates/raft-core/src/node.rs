@@ -33,6 +33,7 @@ use crate::membership::Membership;
 use crate::membership_history::MembershipHistory;
 use crate::message::{Body, HeartbeatReply, Message, NO_ROUND, SnapshotChunk};
 use crate::pending_writes::PendingWrites;
+use crate::priority::Priorities;
 use crate::quorum::VoteResult;
 use crate::rng::Rng;
 use crate::role::{Follower, Role};
@@ -84,6 +85,7 @@ pub struct Node {
     /// The last leader, if its exit was detected, and the time of detection. Cleared on hearing
     /// from a leader.
     pub(crate) failed_leader: Option<(NodeId, Instant)>,
+    pub(crate) priorities: Priorities,
     /// The highest term seen in a PreVote rejection.
     pub(crate) heard_term: Term,
     /// When this node last voted, if it has voted since startup.
@@ -162,6 +164,7 @@ impl Node {
             entries_to_persist: Vec::new(),
             spare: Spare::default(),
             failed_leader: None,
+            priorities: Priorities::new(now),
             heard_term: Term(0),
             voted_at: None,
             undecided: 0,
@@ -313,6 +316,8 @@ impl Node {
                     self.become_follower(self.hard_state.term, None);
                 } else if due {
                     self.transfer_if_stalled();
+                    self.announce_priority();
+                    self.make_way_if_outranked();
                     self.retry_timeout_now();
                     self.broadcast_heartbeat();
                 }

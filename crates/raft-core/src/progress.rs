@@ -34,8 +34,44 @@ pub(crate) struct Peer {
     pub(crate) catches_up: bool,
     /// The latest doubt that the peer has reported in this term.
     pub(crate) doubt: Option<PeerDoubt>,
+    /// Since when a peer with a higher priority could have taken over.
+    pub(crate) healthy_since: Option<Instant>,
+    pub(crate) round_trip: RoundTrip,
     /// The replication state.
     pub(crate) progress: Progress,
+}
+
+/// Measures the time for a heartbeat and its response.
+#[derive(Clone, Copy, Debug, Default)]
+pub(crate) struct RoundTrip {
+    /// The round that is being timed, and when it started.
+    timed: Option<(u64, Instant)>,
+    estimate: Option<Duration>,
+}
+
+impl RoundTrip {
+    /// Peers whose round trips differ by less than this are usually equally near.
+    const RESOLUTION_MS: u128 = 5;
+
+    pub(crate) fn start(&mut self, round: u64, now: Instant) {
+        self.timed.get_or_insert((round, now));
+    }
+
+    /// The estimate falls at once and rises slowly, because a busy peer is not a distant one.
+    pub(crate) fn stop(&mut self, round: u64, now: Instant) {
+        if let Some((timed, since)) = self.timed.take_if(|(timed, _)| *timed <= round)
+            && timed == round
+        {
+            let sample = now.since(since);
+            let old = self.estimate.unwrap_or(sample);
+            self.estimate = Some(sample.min(old.saturating_add(sample / 16)));
+        }
+    }
+
+    /// A number that is lower for a nearer peer.
+    pub(crate) fn distance(self) -> u128 {
+        self.estimate.map_or(u128::MAX, |estimate| estimate.as_millis() / Self::RESOLUTION_MS)
+    }
 }
 
 /// How far a peer's log was durable in a heartbeat round, although it had received more.
@@ -106,6 +142,8 @@ impl Peer {
             backlog: DiskBacklog::default(),
             catches_up: false,
             doubt: None,
+            healthy_since: None,
+            round_trip: RoundTrip::default(),
             progress,
         }
     }

@@ -289,6 +289,9 @@ impl Node {
         let Role::Leader(leader) = &mut self.role else { return };
         leader.round = leader.round.saturating_add(1);
         leader.heartbeat_due = due;
+        for (_, peer) in leader.peers.iter_mut() {
+            peer.round_trip.start(leader.round, self.now);
+        }
         let Role::Leader(leader) = &self.role else { return };
         for (to, peer) in leader.peers.iter() {
             self.effects.send.push(self.heartbeat(to, peer, leader.round));
@@ -327,6 +330,7 @@ impl Node {
         }
         if let Some(peer) = leader.peers.get_mut(from) {
             peer.acked_round = peer.acked_round.max(reply.round);
+            peer.round_trip.stop(reply.round, self.now);
             peer.slow = reply.slow;
             peer.on_received(reply.received, reply.round);
             peer.record_backlog(reply, self.commit);

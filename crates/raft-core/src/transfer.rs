@@ -5,6 +5,8 @@
 //! which makes the target campaign immediately. If the leader does not see a new term within an
 //! election timeout, it aborts the transfer.
 
+use core::cmp::Reverse;
+
 use crate::effects::{ElectionCause, Event, Refusal, TransferRefusal};
 use crate::election::SYNCS_PER_ELECTION;
 use crate::message::Body;
@@ -23,6 +25,8 @@ pub(crate) struct Transfer {
     deadline: Instant,
     /// Whether the leader has sent `TimeoutNow` since the last heartbeat.
     sent: bool,
+    /// Whether this leader remains in office if the transfer fails.
+    is_optional: bool,
 }
 
 /// A client's request for a leadership transfer.
@@ -95,26 +99,35 @@ impl Node {
 
     /// The best transfer target for a leader whose disk is full.
     ///
-    /// This is the eligible voter with the longest log whose heartbeat response in this term
+    /// This is the best eligible voter whose heartbeat response in this term
     /// reported a disk that is neither slow nor full. Without such a report, the next leader could
     /// have a full disk as well, and leadership would bounce between nodes.
     pub fn successor_with_space(&self) -> Option<NodeId> {
         let Role::Leader(leader) = &self.role else { return None };
         let has_acked_heartbeat = |peer: &Peer| peer.acked_round != 0;
-        self.most_up_to_date(leader, has_acked_heartbeat)
+        self.best_successor(leader, has_acked_heartbeat)
+    }
+
+    /// Transfers leadership to a voter with a higher priority.
+    pub(crate) fn make_way_for(&mut self, to: NodeId) {
+        self.start_transfer(None, to);
+        if let Role::Leader(Leader { transfer: Some(transfer), .. }) = &mut self.role {
+            transfer.is_optional = true;
+        }
     }
 
     fn start_transfer(&mut self, request: Option<TransferRequest>, to: NodeId) {
+        let is_optional = request.is_some();
         // The votes must be persisted, probably on disks similar to this node's.
         let syncs = self.disk.latency().saturating_mul(SYNCS_PER_ELECTION);
         let deadline = self.now.after(self.config.election_timeout).after(syncs);
         let Role::Leader(leader) = &mut self.role else { return };
-        leader.transfer = Some(Transfer { request, to, deadline, sent: false });
+        leader.transfer = Some(Transfer { request, to, deadline, sent: false, is_optional });
         self.effects.events.push(Event::Transferring { to });
     }
 
-    /// Finds the target of a transfer: the requested node, or else the suitable node with the
-    /// longest log. Returns `None` if this node is the requested leader.
+    /// Finds the target of a transfer: the requested node, or else the best suitable node.
+    /// Returns `None` if this node is the requested leader.
     fn find_successor(&self, to: Option<NodeId>) -> Result<Option<NodeId>, Refusal> {
         let Role::Leader(leader) = &self.role else {
             return Err(Refusal::NotLeader { leader: self.leader() });
@@ -132,22 +145,22 @@ impl Node {
             self.check_target(to, peer).map_err(Refusal::Transfer)?;
             return Ok(Some(to));
         }
-        let best = self.most_up_to_date(leader, |_| true);
+        let best = self.best_successor(leader, |_| true);
         best.map(Some).ok_or(Refusal::Transfer(TransferRefusal::Nobody))
     }
 
-    /// Finds the suitable node with the longest log among the peers that meet the condition.
-    fn most_up_to_date(
-        &self,
-        leader: &Leader,
-        condition: impl Fn(&Peer) -> bool,
-    ) -> Option<NodeId> {
+    /// Finds the best suitable node among the peers that meet the condition: by priority, then the
+    /// nearest, and then the one with the longest log.
+    fn best_successor(&self, leader: &Leader, condition: impl Fn(&Peer) -> bool) -> Option<NodeId> {
         let peers = leader.peers.iter().filter(|(_, peer)| condition(peer));
         let eligible = peers.filter(|(id, peer)| self.check_target(*id, peer).is_ok());
-        eligible.max_by_key(|(_, peer)| peer.matched).map(|(id, _)| id)
+        let rank = |(id, peer): &(NodeId, &Peer)| {
+            (self.priority_of(*id), Reverse(peer.round_trip.distance()), peer.matched)
+        };
+        eligible.max_by_key(rank).map(|(id, _)| id)
     }
 
-    fn check_target(&self, id: NodeId, peer: &Peer) -> Result<(), TransferRefusal> {
+    pub(crate) fn check_target(&self, id: NodeId, peer: &Peer) -> Result<(), TransferRefusal> {
         // An outgoing voter would soon have to transfer leadership again.
         if !self.members.active().voters.contains(&id) {
             return Err(TransferRefusal::NotAVoter);
@@ -199,10 +212,15 @@ impl Node {
 
     fn abort_transfer(&mut self, reason: TransferRefusal) {
         let Role::Leader(leader) = &mut self.role else { return };
-        let Some(Transfer { request, to, .. }) = leader.transfer.take() else { return };
+        let Some(Transfer { request, to, is_optional, .. }) = leader.transfer.take() else {
+            return;
+        };
         self.effects.events.push(Event::TransferFailed { to, reason });
         if let Some(TransferRequest { token, .. }) = request {
             self.reject(token, Refusal::Transfer(reason));
+        }
+        if is_optional {
+            self.priorities.set_leader(self.config.id, self.now);
         } else {
             // This node started the transfer itself because it should not lead, so it steps down
             // anyway, even though that leaves the cluster briefly leaderless.

@@ -91,6 +91,7 @@ pub(crate) struct ServiceContext {
 pub(crate) struct NodeInfo {
     pub(crate) id: NodeId,
     pub(crate) incarnation: Incarnation,
+    pub(crate) priority: u32,
     pub(crate) identity: Arc<ClusterIdentity>,
     pub(crate) data_dir: PathBuf,
     pub(crate) config: ClusterSpec,

@@ -294,6 +294,11 @@ impl Flags {
             format!("    http: {}", quoted(http)),
             format!("    listen: {listen}"),
         ];
+        if let Some(value) = self.value("leader-priority") {
+            let invalid =
+                |_| invalid_value("leader-priority", value, "a number from 0 to 2^32 - 1");
+            lines.push(format!("    priority: {}", value.parse::<u32>().map_err(invalid)?));
+        }
 
         // In etcd, a name can be empty, and two members can have the same name.
         let mut used_names = BTreeSet::from(["", self.name()]);

@@ -66,6 +66,8 @@ const FLAGS: &[(Handling, &str, &str)] = &[
         "initial-corrupt-check compact-hash-check-enabled",
     ),
     (Handling::Used, DISCOVERY, ""),
+    // etcd does not have this flag.
+    (Handling::Used, "leader-priority", ""),
     (
         Handling::Ignored,
         "snapshot-count snapshot-catchup-entries max-snapshots max-wals max-learners \

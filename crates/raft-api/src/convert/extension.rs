@@ -1,8 +1,8 @@
 //! Converts the core's extensions to and from Protobuf.
 
 use raft_core::{
-    ClusterId, Delegation, Extension, ExtensionBody, Fingerprint, Incarnation, Index, NodeId,
-    ReadId, Term,
+    Announcement, ClusterId, Delegation, Extension, ExtensionBody, Fingerprint, Incarnation, Index,
+    NodeId, ReadId, Term,
 };
 
 use crate::pb::{self, PeerDelegation, PeerDiskSpace, PeerExtension, PeerReport};
@@ -23,6 +23,9 @@ impl PeerExtension {
             ExtensionBody::Check(index) => Self { check: Some(index.0), ..empty },
             ExtensionBody::Report(index, Fingerprint { hash, digest }) => {
                 Self { report: Some(PeerReport { index: index.0, hash, digest }), ..empty }
+            }
+            ExtensionBody::Priority(Announcement { priority, process, uptime_s }) => {
+                Self { priority: Some(pb::PeerPriority { priority, process, uptime_s }), ..empty }
             }
             ExtensionBody::DiskSpace { size, available, is_short } => {
                 Self { disk_space: Some(PeerDiskSpace { size, available, is_short }), ..empty }
@@ -45,6 +48,8 @@ impl PeerExtension {
             Some(ExtensionBody::Report(Index(index), Fingerprint { hash, digest }))
         } else if let Some(PeerDiskSpace { size, available, is_short }) = self.disk_space {
             Some(ExtensionBody::DiskSpace { size, available, is_short })
+        } else if let Some(pb::PeerPriority { priority, process, uptime_s }) = self.priority {
+            Some(ExtensionBody::Priority(Announcement { priority, process, uptime_s }))
         } else if self.request_check {
             Some(ExtensionBody::RequestCheck)
         } else {
@@ -96,6 +101,7 @@ mod tests {
             ExtensionBody::Delegate(Delegation { read: None, ..delegation }),
             ExtensionBody::Subscribe,
             ExtensionBody::RequestCheck,
+            ExtensionBody::Priority(Announcement { priority: 3, process: 2, uptime_s: 1 }),
             ExtensionBody::DiskSpace { size: 6, available: 5, is_short: true },
             ExtensionBody::Check(Index(6)),
             ExtensionBody::Report(Index(6), Fingerprint { hash: 7, digest: Some(0) }),

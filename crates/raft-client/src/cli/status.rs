@@ -7,6 +7,7 @@ use std::collections::BTreeMap;
 use std::io;
 use std::time::{Duration, SystemTime};
 
+use raft_api::pb::StatusResponse;
 use raft_console::numbers::micros;
 use raft_console::units::HumanDuration;
 use raft_sdk::internal::NodeStatus;
@@ -116,8 +117,18 @@ fn render(
         (Format::Text, Some(terminal)) => {
             let ClusterVerdict { leadership, cluster, nodes_up, states, .. } = verdict;
             let cluster = cluster.as_deref();
-            StatusPage { leadership, leaderless, cluster, nodes_up, nodes, states, notices }
-                .text(terminal)
+            let tolerance = &verdict.tolerance_text();
+            StatusPage {
+                leadership,
+                leaderless,
+                cluster,
+                nodes_up,
+                tolerance,
+                nodes,
+                states,
+                notices,
+            }
+            .text(terminal)
         }
     };
     text.into_bytes()
@@ -125,7 +136,7 @@ fn render(
 
 /// Formats the problems and notes, one per line.
 fn render_notices(survey: &Survey, verdict: &ClusterVerdict) -> String {
-    let mut text = cluster_ids(survey);
+    let mut text = priorities(&survey.reports()) + &cluster_ids(survey);
     for problem in &verdict.problems {
         text.extend([&problem.text, "\n"]);
     }
@@ -135,6 +146,15 @@ fn render_notices(survey: &Survey, verdict: &ClusterVerdict) -> String {
     }
     text.extend(survey.notices.iter().map(String::as_str));
     text
+}
+
+/// A line with the leader priorities, if any node has one.
+fn priorities(reports: &[&StatusResponse]) -> String {
+    if reports.iter().all(|report| report.priority == 0) {
+        return String::new();
+    }
+    let item = |report: &&StatusResponse| format!("n{} {}", report.node_id, report.priority);
+    format!("priorities: {}\n", reports.iter().map(item).collect::<Vec<_>>().join(", "))
 }
 
 /// If the nodes belong to several clusters, a line with the random ID and the nodes of each
@@ -169,6 +189,7 @@ fn json(survey: &Survey, verdict: &ClusterVerdict) -> Value {
         "health": verdict.health.name(),
         "leader": verdict.leader.map(|(node, _)| node),
         "term": verdict.leader.map(|(_, term)| term),
+        "failure_tolerance": verdict.failure_tolerance,
         "nodes": nodes,
         "problems": problems,
         "unlike_the_file": differences,
@@ -188,6 +209,7 @@ fn node_json(node: &NodeStatus, survey: &Survey, commit: u64) -> Value {
         "addr": node.addr,
         "error": fault.map(|fault| json!({ "kind": fault.kind.name(), "message": fault.to_string() })),
         "role": report.map(|status| NodeRow::new(survey, node).role(status).to_ascii_lowercase()),
+        "priority": report.map(|status| status.priority),
         "term": report.map(|status| status.term),
         "leader": report.map(|status| status.leader_id),
         "commit": report.map(|status| status.commit_index),

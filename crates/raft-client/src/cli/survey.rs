@@ -8,6 +8,7 @@ mod disks;
 mod leaderless;
 mod replacement;
 mod rows;
+mod tolerance;
 mod verdict;
 mod versions;
 

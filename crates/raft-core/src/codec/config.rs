@@ -38,6 +38,7 @@ pub(crate) fn put_config(out: &mut Vec<u8>, config: &Config) {
         snapshot_chunk_bytes,
         trailing_entries,
         trailing_bytes_max,
+        priority,
     } = config;
     for number in [cluster.0, id.0, incarnation.0, *seed] {
         put_u64(out, number);
@@ -63,6 +64,7 @@ pub(crate) fn put_config(out: &mut Vec<u8>, config: &Config) {
     }
     put_u64(out, *trailing_entries);
     put_u64(out, *trailing_bytes_max);
+    put_u64(out, (*priority).into());
 }
 
 /// Decodes the next configuration.
@@ -88,6 +90,7 @@ pub(crate) fn take_config(input: &mut Bytes) -> Option<Config> {
         snapshot_chunk_bytes: take_size(input)?,
         trailing_entries: take_u64(input)?,
         trailing_bytes_max: take_u64(input)?,
+        priority: take_u64(input)?.try_into().ok()?,
     })
 }
 

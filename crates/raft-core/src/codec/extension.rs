@@ -5,7 +5,7 @@ use alloc::vec::Vec;
 use bytes::Bytes;
 
 use super::{put_u64, take_u64};
-use crate::extension::{Delegation, Extension, ExtensionBody, Fingerprint};
+use crate::extension::{Announcement, Delegation, Extension, ExtensionBody, Fingerprint};
 use crate::message::ReadId;
 use crate::types::{ClusterId, Incarnation, Index, NodeId, Term};
 
@@ -18,6 +18,7 @@ const CHECK: u64 = 5;
 const REPORT: u64 = 6;
 const REPORT_DIGEST: u64 = 7;
 const DISK_SPACE: u64 = 8;
+const PRIORITY: u64 = 9;
 
 pub(super) fn put_extension(out: &mut Vec<u8>, extension: &Extension) {
     let Extension { cluster, from, incarnation, to, term, body } = *extension;
@@ -41,6 +42,9 @@ pub(super) fn put_extension(out: &mut Vec<u8>, extension: &Extension) {
         }
         ExtensionBody::DiskSpace { size, available, is_short } => {
             put_numbers(out, &[DISK_SPACE, size, available, is_short.into()]);
+        }
+        ExtensionBody::Priority(Announcement { priority, process, uptime_s }) => {
+            put_numbers(out, &[PRIORITY, priority.into(), process, uptime_s]);
         }
     }
 }
@@ -77,6 +81,11 @@ pub(super) fn take_extension(from: &mut Bytes) -> Option<Extension> {
                 available: take_u64(from)?,
                 is_short: take_u64(from)? != 0,
             },
+            PRIORITY => ExtensionBody::Priority(Announcement {
+                priority: take_u64(from)?.try_into().ok()?,
+                process: take_u64(from)?,
+                uptime_s: take_u64(from)?,
+            }),
             _ => return None,
         },
     })

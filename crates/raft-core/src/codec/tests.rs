@@ -154,6 +154,9 @@ fn extensions() -> impl Strategy<Value = Extension> {
         delegation.prop_map(ExtensionBody::Delegate),
         Just(ExtensionBody::Subscribe),
         Just(ExtensionBody::RequestCheck),
+        any::<(u32, u64, u64)>().prop_map(|(priority, process, uptime_s)| {
+            ExtensionBody::Priority(crate::Announcement { priority, process, uptime_s })
+        }),
         any::<(u64, u64, bool)>().prop_map(|(size, available, is_short)| {
             ExtensionBody::DiskSpace { size, available, is_short }
         }),
@@ -224,6 +227,7 @@ fn configs() -> impl Strategy<Value = Config> {
             election_timeout: durations[1],
             election_jitter: durations[2],
             fast_failover,
+            priority: fast_failover.into(),
             failover_stagger: durations[3],
             append_bytes_max: sizes[0],
             append_entries_max: sizes[1],

@@ -124,6 +124,7 @@ impl Digest {
             spare: _,
             rng,
             failed_leader,
+            priorities,
             heard_term,
             voted_at,
             undecided,
@@ -144,7 +145,7 @@ impl Digest {
         self.debug(&(now, hard_state, role, members, snapshot, commit, applying, applied));
         let election_state = (failed_leader, excused, promotable_until, removed);
         self.debug(&(disk, rng, election_state, staging, is_bootstrap_member, start, questions));
-        self.debug(&(failed, heard_term, voted_at, undecided, awaited_successor));
+        self.debug(&(failed, heard_term, voted_at, undecided, awaited_successor, priorities));
         self.debug(&(
             log.base(),
             log.last(),

@@ -121,6 +121,7 @@ impl Node {
         if !self.check_incarnations(from, &heartbeat.met) || !self.accept_leader(from) {
             return;
         }
+        self.announce_priority();
         let expected = heartbeat.commit_term.map(|term| LogId::new(term, heartbeat.commit));
         let differs = expected.is_some_and(|id| self.has_other_entry(id));
         if differs && heartbeat.commit <= self.commit {
@@ -193,6 +194,7 @@ impl Node {
                 if !was_follower {
                     self.emit_role_change();
                 }
+                self.priorities.set_leader(from, self.now);
                 let event = Event::LeaderChanged { leader: Some(from), term: self.hard_state.term };
                 self.effects.events.push(event);
             }

@@ -86,6 +86,7 @@ pub(crate) struct Settings {
     pub(crate) apply_lag: usize,
     pub(crate) transfer_lag: usize,
     pub(crate) fast_failover: bool,
+    pub(crate) priorities: BTreeMap<NodeId, u32>,
 }
 
 impl Default for Settings {
@@ -105,6 +106,7 @@ impl Default for Settings {
             apply_lag: 1 << 20,
             transfer_lag: 1 << 20,
             fast_failover: true,
+            priorities: BTreeMap::new(),
         }
     }
 }
@@ -145,6 +147,7 @@ impl Cluster {
             apply_lag_bytes_max: settings.apply_lag,
             transfer_lag_bytes_max: settings.transfer_lag,
             fast_failover: settings.fast_failover,
+            priority: settings.priorities.get(&id).copied().unwrap_or(0),
             ..Config::new(ClusterId(7), id, incarnation)
         };
         let now = *self.clocks.entry(id).or_default();

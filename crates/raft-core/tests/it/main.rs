@@ -12,6 +12,7 @@ mod extensions;
 mod fuzz;
 mod imports;
 mod lockstep;
+mod priority;
 mod random_walk;
 mod record;
 mod rows;

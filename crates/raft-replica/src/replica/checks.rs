@@ -119,7 +119,8 @@ impl<S: StateMachine> Replica<S> {
             ExtensionBody::Evict(_)
             | ExtensionBody::Delegate(_)
             | ExtensionBody::Subscribe
-            | ExtensionBody::DiskSpace { .. } => (),
+            | ExtensionBody::DiskSpace { .. }
+            | ExtensionBody::Priority(_) => (),
         }
     }
 

@@ -267,6 +267,7 @@ impl Management {
             is_disputed: status.is_disputed,
             readmitting: readmitting(&status.membership),
             shedding_reason: shedding.map_or_default(|trouble| trouble.to_string()),
+            priority: node.priority,
         }
     }
 }

@@ -46,6 +46,7 @@ pub(super) fn open<S: StateMachine + Default>(
         election_timeout: raft.election_timeout.min(),
         election_jitter: raft.election_timeout.width(),
         fast_failover: raft.fast_failover,
+        priority: node.priority,
         failover_stagger: raft.heartbeat.mul_f64(FAILOVER_STAGGER),
         trailing_entries: raft.trailing_entries,
         inflight_bytes_max: inflight_bytes_max(budget),

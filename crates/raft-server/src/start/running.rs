@@ -142,6 +142,7 @@ impl Running {
             address_book,
             id: node.id,
             incarnation,
+            priority: node.priority,
             identity,
             last_backup: crate::service::last_backup::LastBackup::load(&node.data_dir),
             clients: crate::service::clients::Clients::default(),

@@ -14,6 +14,8 @@ pub(super) struct StatusPage<'a> {
     pub(super) cluster: Option<&'a str>,
     /// How many nodes responded, for example `3/3 up`.
     pub(super) nodes_up: &'a str,
+    /// How many more failures the cluster survives. May be empty.
+    pub(super) tolerance: &'a str,
     pub(super) nodes: Vec<NodeRow<'a>>,
     /// Which nodes have the same state.
     pub(super) states: &'a str,
@@ -32,6 +34,9 @@ impl StatusPage<'_> {
         }
         if !self.leadership.counts_nodes() {
             text.extend(["   ", self.nodes_up]);
+        }
+        if !self.tolerance.is_empty() {
+            text.extend(["   ", self.tolerance]);
         }
         text.push('\n');
         text.push_str(&table(&self.nodes, Some(terminal)));
@@ -84,6 +89,7 @@ mod tests {
             leaderless: Some(Duration::from_millis(3_100)),
             cluster: Some("demo"),
             nodes_up: &format!("{}/3 up", reports.len()),
+            tolerance: if reports.len() == 3 { "survives 1 more failure" } else { "" },
             nodes: nodes
                 .iter()
                 .zip(1..)

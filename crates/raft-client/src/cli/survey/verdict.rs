@@ -12,7 +12,7 @@ use raft_sdk::internal::survey::Leadership;
 use super::Survey;
 use super::clusters::split_brain_problems;
 use super::diagnostics::MemberReports;
-use super::{disks, leaderless, replacement, versions};
+use super::{disks, leaderless, replacement, tolerance, versions};
 
 /// The health of a cluster.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -69,6 +69,8 @@ pub(in super::super) struct ClusterVerdict {
     pub(in super::super) nodes_up: String,
     /// Which nodes have the same state, and whether they are debug builds. May be empty.
     pub(in super::super) states: String,
+    /// How many more voters can fail. `None` without a leader, or during a membership change.
+    pub(in super::super) failure_tolerance: Option<usize>,
     pub(in super::super) problems: Vec<ProblemText>,
     /// Problems already visible in the table and the summary, such as unresponsive nodes.
     shown_above: Vec<ProblemText>,
@@ -99,6 +101,7 @@ impl ClusterVerdict {
 
         let mut problems = split_brain_problems(nodes, &survey.identities, &clusters);
         let replication = health::replication_problems(&reports, &reports_of(&survey.earlier));
+        let failure_tolerance = tolerance::of(survey, &reports, &replication);
         let own_nodes: Vec<_> =
             nodes.iter().filter(|node| !foreign_addrs.contains(&node.addr)).collect();
         problems.extend(member_problems(survey, &own_nodes, replication));
@@ -138,26 +141,27 @@ impl ClusterVerdict {
         problems.extend(foreign);
 
         problems.extend(security_problems(survey, &own_nodes));
-        let mut members = reports.clone();
-        members.sort_by_key(|report| report.node_id);
-        for report in members {
-            let unapplied = if is_lost { None } else { unapplied_log_message(report, leader_id) };
-            let [snapshots, memory] = space_problems(survey, nodes, report);
-            let disk = status_warnings::full_disk(report);
-            let found = [unapplied, disk, status_warnings::shedding(report), snapshots, memory];
-            let found = found.into_iter().flatten();
-            problems.extend(found.map(|text| to_problem(Some(report.node_id), text)));
-        }
+        problems.extend(storage_problems(survey, &reports, leader_id, is_lost));
 
         let has_problems = health == Health::Ready && !problems.is_empty();
         let health = if has_problems { Health::Degraded } else { health };
         let leader =
             latest.map(|status| (status.leader_id, status.term)).filter(|(leader, _)| *leader != 0);
         let shown_above = shown_above(survey, &reports, leader, &diverged);
-        Self { leadership, cluster, nodes_up, states, problems, shown_above, health, leader }
+        Self {
+            leadership,
+            cluster,
+            nodes_up,
+            states,
+            failure_tolerance,
+            problems,
+            shown_above,
+            health,
+            leader,
+        }
     }
 
-    /// A one-line summary: cluster, responding nodes, leader, states.
+    /// A one-line summary: cluster, responding nodes, leader, states, failure tolerance.
     pub(in super::super) fn line(&self) -> String {
         let leadership = match &self.leadership {
             Leadership::Unreachable => String::new(),
@@ -165,14 +169,42 @@ impl ClusterVerdict {
         };
         let cluster =
             self.cluster.as_ref().map_or_else(String::new, |name| format!("cluster {name}"));
-        let parts = [&*cluster, &self.nodes_up, &leadership, &self.states];
+        let tolerance = self.tolerance_text();
+        let parts = [&*cluster, &self.nodes_up, &leadership, &self.states, &tolerance];
         parts.into_iter().filter(|part| !part.is_empty()).collect::<Vec<_>>().join("   ")
+    }
+
+    /// Says how many more failures the cluster survives. Empty if that is unknown.
+    pub(in super::super) fn tolerance_text(&self) -> String {
+        self.failure_tolerance.map_or_default(tolerance::text)
     }
 
     /// All problems, including those visible in the table and the summary.
     pub(in super::super) fn all_problems(&self) -> impl Iterator<Item = &ProblemText> {
         self.problems.iter().chain(&self.shown_above)
     }
+}
+
+/// The problems with each node's log, disk and memory. `is_lost` means that a quorum has lost its
+/// data, which explains any unapplied log.
+fn storage_problems(
+    survey: &Survey,
+    reports: &[&StatusResponse],
+    leader: Option<u64>,
+    is_lost: bool,
+) -> Vec<ProblemText> {
+    let mut members = reports.to_vec();
+    members.sort_by_key(|report| report.node_id);
+    let mut problems = Vec::new();
+    for report in members {
+        let unapplied = if is_lost { None } else { unapplied_log_message(report, leader) };
+        let [snapshots, memory] = space_problems(survey, &survey.nodes, report);
+        let disk = status_warnings::full_disk(report);
+        let found = [unapplied, disk, status_warnings::shedding(report), snapshots, memory];
+        let node = Some(report.node_id);
+        problems.extend(found.into_iter().flatten().map(|text| ProblemText { node, text }));
+    }
+    problems
 }
 
 /// The problems if a node is short of snapshot space or memory.

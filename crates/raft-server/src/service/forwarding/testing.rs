@@ -116,6 +116,7 @@ fn node_info(listener: &TcpListener) -> NodeInfo {
     NodeInfo {
         id: NodeId(1),
         incarnation: Incarnation(1),
+        priority: 0,
         identity: Arc::new(ClusterIdentity::for_new_process()),
         data_dir: dir.path().to_owned(),
         config,

@@ -1,0 +1,182 @@
+//! Leader priorities: leadership moves to the healthy voter with the highest one.
+//!
+//! A priority is a node's own setting, and not part of the membership. A voter announces it to the
+//! other voters with an [extension](crate::Extension), so it never affects who may vote or win. It
+//! decides the order of campaigns after a failure, the target of a transfer, and whether a healthy
+//! leader makes way.
+//!
+//! Only the last of these could make leadership flap. The target must therefore have been healthy
+//! for a while. That time grows if its processes or its terms as leader keep ending early. Every
+//! voter tracks this, because any of them may lead next.
+
+use alloc::collections::BTreeMap;
+use alloc::vec::Vec;
+use core::time::Duration;
+
+use crate::extension::{Announcement, ExtensionBody};
+use crate::node::Node;
+use crate::role::Role;
+use crate::types::{Instant, NodeId};
+
+/// How long a node must have been healthy before a leader makes way for it.
+const SETTLE_TIME: Duration = Duration::from_secs(3);
+
+/// A process, or a time as leader, that lasts less than this has ended early.
+const SHORT: Duration = Duration::from_mins(1);
+
+const PENALTY_MAX: Duration = Duration::from_mins(10);
+
+/// The number of election timeouts for which an announcement is valid. One is sent in each.
+const VALID_TIMEOUTS: u32 = 4;
+
+/// The priorities of the other voters.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Priorities {
+    started_at: Instant,
+    announce_at: Instant,
+    /// Only voters with a priority above 0 announce it.
+    voters: BTreeMap<NodeId, Voter>,
+}
+
+#[derive(Clone, Debug)]
+struct Voter {
+    announcement: Announcement,
+    heard_at: Instant,
+    /// Since when it leads, or has been asked to.
+    leads_since: Option<Instant>,
+    /// Whether the end of its current process is already accounted for by the end of its term.
+    has_lost_leadership: bool,
+    /// Whether its last process or term ended early. A single such end has no penalty.
+    is_suspect: bool,
+    /// How long it must have been healthy, if that is more than [`SETTLE_TIME`].
+    penalty: Duration,
+}
+
+impl Priorities {
+    pub(crate) fn new(now: Instant) -> Self {
+        Self { started_at: now, ..Self::default() }
+    }
+
+    /// Records that a node leads, or is about to.
+    pub(crate) fn set_leader(&mut self, leader: NodeId, now: Instant) {
+        for (id, voter) in &mut self.voters {
+            if *id == leader {
+                voter.leads_since.get_or_insert(now);
+                voter.has_lost_leadership = false;
+            } else if let Some(since) = voter.leads_since.take() {
+                voter.has_lost_leadership = true;
+                // The penalty must grow, because it does not make the next term any longer.
+                voter.record_end(now.since(since), voter.penalty.max(SETTLE_TIME));
+            }
+        }
+    }
+}
+
+impl Voter {
+    /// Records the end of a process or a term. If it was too early again, the penalty becomes at
+    /// least twice `unreliable_for`.
+    fn record_end(&mut self, lasted: Duration, unreliable_for: Duration) {
+        let is_early = lasted < SHORT.max(self.penalty.saturating_mul(2));
+        if !is_early {
+            self.penalty = Duration::ZERO;
+        } else if self.is_suspect {
+            self.penalty = self.penalty.max(unreliable_for.saturating_mul(2)).min(PENALTY_MAX);
+        }
+        self.is_suspect = is_early;
+    }
+}
+
+impl Node {
+    /// A voter's priority, or 0 if this node has not heard of one recently.
+    pub fn priority_of(&self, id: NodeId) -> u32 {
+        if id == self.config.id {
+            return self.config.priority;
+        }
+        let valid_for = self.config.election_timeout.saturating_mul(VALID_TIMEOUTS);
+        let voter = self.priorities.voters.get(&id);
+        let voter = voter.filter(|voter| self.now < voter.heard_at.after(valid_for));
+        voter.map_or(0, |voter| voter.announcement.priority)
+    }
+
+    /// Called for each heartbeat that this node sends or receives.
+    pub(crate) fn announce_priority(&mut self) {
+        let me = self.config.id;
+        if self.config.priority == 0
+            || self.now < self.priorities.announce_at
+            || !self.members.active().voters.contains(&me)
+        {
+            return;
+        }
+        self.priorities.announce_at = self.now.after(self.config.election_timeout);
+        let announcement = Announcement {
+            priority: self.config.priority,
+            process: self.config.seed,
+            uptime_s: self.now.since(self.priorities.started_at).as_secs(),
+        };
+        for to in self.members.active().voters.clone().into_iter().filter(|id| *id != me) {
+            self.send_extension(to, ExtensionBody::Priority(announcement));
+        }
+    }
+
+    pub(crate) fn on_priority(&mut self, from: NodeId, announcement: Announcement) {
+        let members = self.members.active();
+        self.priorities.voters.retain(|id, _| members.voters.contains(id));
+        if !members.voters.contains(&from) {
+            return;
+        }
+        let voter = self.priorities.voters.entry(from).or_insert(Voter {
+            announcement,
+            heard_at: self.now,
+            leads_since: None,
+            has_lost_leadership: false,
+            is_suspect: false,
+            penalty: Duration::ZERO,
+        });
+        let former = core::mem::replace(&mut voter.announcement, announcement);
+        voter.heard_at = self.now;
+        if former.process != announcement.process {
+            let lasted = Duration::from_secs(former.uptime_s).saturating_add(SETTLE_TIME);
+            // A crash of the leader also ends its term, but is a single failure.
+            if !core::mem::take(&mut voter.has_lost_leadership) || !voter.penalty.is_zero() {
+                voter.record_end(lasted, lasted);
+            }
+            // The new process has yet to prove itself.
+            if let Role::Leader(leader) = &mut self.role
+                && let Some(peer) = leader.peers.get_mut(from)
+            {
+                peer.healthy_since = None;
+            }
+        }
+    }
+
+    /// Starts a transfer if a voter with a higher priority has been healthy for long enough.
+    pub(crate) fn make_way_if_outranked(&mut self) {
+        let mut best = None;
+        for (id, penalty) in self.outranking_voters() {
+            let Role::Leader(leader) = &self.role else { return };
+            let is_healthy = leader.transfer.is_none()
+                && leader.peers.get(id).is_some_and(|peer| self.check_target(id, peer).is_ok());
+            let Role::Leader(leader) = &mut self.role else { return };
+            let Some(peer) = leader.peers.get_mut(id) else { continue };
+            peer.healthy_since = is_healthy.then(|| peer.healthy_since.unwrap_or(self.now));
+            let required = penalty.max(SETTLE_TIME);
+            if peer.healthy_since.is_some_and(|since| required <= self.now.since(since)) {
+                best = best.max(Some((self.priority_of(id), id)));
+            }
+        }
+        if let Some((priority, to)) = best
+            && self.config.priority < priority
+            && !self.members.active().is_joint()
+        {
+            self.priorities.set_leader(to, self.now);
+            self.make_way_for(to);
+        }
+    }
+
+    /// The voters that have announced a higher priority than this node's, with their penalties.
+    fn outranking_voters(&self) -> Vec<(NodeId, Duration)> {
+        let voters = self.priorities.voters.iter();
+        let higher = voters.filter(|(_, voter)| self.config.priority < voter.announcement.priority);
+        higher.map(|(id, voter)| (*id, voter.penalty)).collect()
+    }
+}
