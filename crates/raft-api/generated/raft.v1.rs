@@ -125,6 +125,10 @@ pub struct SetConfigurationRequest {
     /// until new voters have caught up. Each new voter must still have responded once.
     #[prost(bool, tag = "3")]
     pub force: bool,
+    /// The new learners that the client will promote once they have caught up. Status lists
+    /// them until then, so that another client can finish the job.
+    #[prost(uint64, repeated, tag = "4")]
+    pub future_voters: ::prost::alloc::vec::Vec<u64>,
 }
 #[derive(Clone, PartialEq, ::prost::Message)]
 pub struct SetConfigurationResponse {
@@ -328,6 +332,9 @@ pub struct StatusResponse {
     /// The node's leader priority.
     #[prost(uint32, tag = "39")]
     pub priority: u32,
+    /// See SetConfigurationRequest.
+    #[prost(uint64, repeated, tag = "40")]
+    pub future_voters: ::prost::alloc::vec::Vec<u64>,
 }
 /// A stage of a write, as measured by this node.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
@@ -2274,7 +2281,7 @@ pub mod cluster_rpc_client {
         /// Bootstraps a cluster. Fails with FAILED_PRECONDITION unless the node's log is empty.
         ///
         /// A node that is waiting to join becomes the only member. It responds, and then briefly
-        /// closes its ports. It must have the lowest ID in its cluster file. An initial member
+        /// closes its ports. It must be the first voter by ID in its cluster file. An initial member
         /// stops waiting for the voters that the request omits, and seeks election by the rest.
         pub async fn found(
             &mut self,
@@ -2463,7 +2470,7 @@ pub mod cluster_rpc_server {
         /// Bootstraps a cluster. Fails with FAILED_PRECONDITION unless the node's log is empty.
         ///
         /// A node that is waiting to join becomes the only member. It responds, and then briefly
-        /// closes its ports. It must have the lowest ID in its cluster file. An initial member
+        /// closes its ports. It must be the first voter by ID in its cluster file. An initial member
         /// stops waiting for the voters that the request omits, and seeks election by the rest.
         async fn found(
             &self,
@@ -4360,6 +4367,9 @@ pub struct MemberRecord {
     /// Whether this learner becomes a voter as soon as it has caught up.
     #[prost(bool, tag = "19")]
     pub wants_vote: bool,
+    /// Whether a client has added this learner in order to promote it.
+    #[prost(bool, tag = "20")]
+    pub is_future_voter: bool,
 }
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct MemberChange {

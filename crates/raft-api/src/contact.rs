@@ -28,7 +28,10 @@ impl MemberRecord {
     }
 
     fn has_details(&self) -> bool {
-        !self.name.is_empty() || !self.peer_urls.is_empty() || self.wants_vote
+        !self.name.is_empty()
+            || !self.peer_urls.is_empty()
+            || self.wants_vote
+            || self.is_future_voter
     }
 }
 
@@ -54,7 +57,7 @@ impl pb::ClusterMember {
     }
 }
 
-/// Preserves names, URLs and `wants_vote` across a membership change.
+/// Preserves names, URLs and pending promotions across a membership change.
 ///
 /// They are copied from `current` to each member for which `target` has only addresses. Changing an
 /// address clears the corresponding URLs.
@@ -81,6 +84,35 @@ pub fn keep_details(target: &mut Membership, current: &Membership) {
         }
         member.contact = record.encode_to_vec().into();
     }
+    // A demoted voter is meant to stay a learner.
+    for &id in current.voters.intersection(&target.learners) {
+        let member = target.records.entry(id).or_default();
+        let contact =
+            if member.contact.is_empty() { &current.contact(id) } else { &member.contact };
+        let record = MemberRecord::decode(contact.clone()).unwrap_or_default();
+        if record.is_future_voter {
+            member.contact =
+                MemberRecord { is_future_voter: false, ..record }.encode_to_vec().into();
+        }
+    }
+}
+
+/// Marks the new learners that a client will promote. Members without addresses are not new.
+pub fn mark_future_voters(target: &mut Membership, ids: &[u64]) {
+    let listed = target.records.iter_mut().filter(|(id, _)| ids.contains(&id.0));
+    for (_, member) in listed.filter(|(_, member)| !member.contact.is_empty()) {
+        let record = MemberRecord::decode(member.contact.clone()).unwrap_or_default();
+        member.contact = MemberRecord { is_future_voter: true, ..record }.encode_to_vec().into();
+    }
+}
+
+/// The learners that have yet to be promoted, by a client or by the leader.
+pub fn future_voters(membership: &Membership) -> Vec<u64> {
+    let is_future_voter = |id: &&NodeId| {
+        let record = MemberRecord::of(membership, **id);
+        record.is_future_voter || record.wants_vote
+    };
+    membership.learners.iter().filter(is_future_voter).map(|id| id.0).collect()
 }
 
 /// Why a list of members is invalid.

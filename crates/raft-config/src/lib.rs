@@ -18,7 +18,7 @@ pub mod settings;
 mod storage;
 mod validate;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::hash::Hasher as _;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -34,6 +34,7 @@ pub use self::auth::{AuthConfig, JwtConfig};
 pub use self::base::former_base_directory;
 pub use self::etcd::{EtcdConfig, Retention};
 pub use self::listen::ListenLists;
+pub use self::nodes::NodeRole;
 pub use self::port_tls::{PortTls, TlsPorts};
 pub use self::security::{AccessRules, ClientRights, TlsFiles, TlsMode};
 pub use self::storage::StorageConfig;
@@ -86,6 +87,8 @@ pub struct NodeConfig {
     pub http: String,
     /// The name in etcd's member list.
     pub name: String,
+    /// The role, if the file gives one.
+    pub role: Option<NodeRole>,
     /// Leadership moves to the healthy voter with the highest priority.
     pub priority: u32,
     /// The listen addresses. For an empty list, see [`ClusterSpec::listen_lists`].
@@ -139,6 +142,11 @@ pub struct RunnerConfig {
 const CONFIG_ENV_VAR: &str = "RAFT_CONFIG";
 
 impl NodeConfig {
+    /// Whether the file says that the node does not vote.
+    pub fn is_learner(&self) -> bool {
+        self.role == Some(NodeRole::Learner)
+    }
+
     /// Returns the addresses of the node.
     pub fn contact(&self) -> NodeAddresses {
         let Self { peer, client, http, .. } = self.clone();
@@ -251,7 +259,12 @@ impl ClusterSpec {
         ClusterId(hash.finish())
     }
 
-    /// Returns the initial configuration of a new cluster, in which every node is a voter.
+    /// Returns the nodes that vote in a new cluster.
+    pub fn voters(&self) -> BTreeSet<NodeId> {
+        self.nodes.iter().filter(|node| !node.is_learner()).map(|node| node.id).collect()
+    }
+
+    /// Returns the initial configuration of a new cluster.
     pub fn membership(&self) -> Membership {
         let member = |node: &NodeConfig| {
             // All nodes must bootstrap with the same configuration, even if their files differ.
@@ -263,8 +276,8 @@ impl ClusterSpec {
             Member { contact: addresses.encode(), ..Member::default() }
         };
         let records = self.nodes.iter().map(|node| (node.id, member(node))).collect();
-        let voters = Membership::of_voters(self.nodes.iter().map(|node| node.id));
-        Membership { records, ..voters }
+        let learners = self.nodes.iter().filter(|node| node.is_learner()).map(|node| node.id);
+        Membership { records, learners: learners.collect(), ..Membership::of_voters(self.voters()) }
     }
 
     /// Returns the configuration of a joining node, which need not be in the file. Its addresses

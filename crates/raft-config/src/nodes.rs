@@ -16,6 +16,17 @@ const HTTP_PORT_OFFSET: u64 = 200;
 
 const NAME_LEN_MAX: usize = 64;
 
+/// Whether a node votes.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, serde::Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[serde(rename_all = "lowercase")]
+pub enum NodeRole {
+    /// It counts towards the quorum, and can lead.
+    Voter,
+    /// It receives all entries and serves clients, but does not vote.
+    Learner,
+}
+
 /// The validated `cluster` section.
 #[derive(Debug, PartialEq, Eq)]
 pub(super) struct ClusterSection {
@@ -123,6 +134,7 @@ impl ClusterSection {
             client,
             http,
             name,
+            role: node.role,
             priority: node.priority.unwrap_or(0),
             listen: listen::lists(source, position, node.listen.unwrap_or_default())?,
             env,

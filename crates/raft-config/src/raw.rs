@@ -12,6 +12,7 @@ use std::collections::BTreeMap;
 use serde::Deserialize;
 
 use self::security::{Rights, Tls};
+use crate::NodeRole;
 #[cfg(test)]
 use crate::settings::{self, default_is};
 use raft_console::units::{ByteSize, Count, DurationRange, HumanDuration};
@@ -91,6 +92,9 @@ pub(super) struct Node {
     pub(super) http: Option<String>,
     /// A unique name for the node, shown in etcd's member list. Default: `n` followed by the ID.
     pub(super) name: Option<String>,
+    /// Whether the node votes. A learner is a read replica. It applies to a new cluster, and
+    /// whenever `set-config --file` runs. Default: a member keeps its role, and a new node votes.
+    pub(super) role: Option<NodeRole>,
     /// Leadership moves to the healthy voter with the highest priority. A node reads its own when
     /// it starts. Default: 0.
     pub(super) priority: Option<u32>,

@@ -124,6 +124,10 @@ fn check(
         let error = source.error(&[Key("nodes")], "a cluster needs at least one node");
         return Err(error.with_hint("write `nodes: [{id: 1}, {id: 2}, {id: 3}]`"));
     }
+    if nodes.iter().all(NodeConfig::is_learner) {
+        let location = [Key("nodes"), Item(0), Key("role")];
+        return Err(source.error(&location, "a cluster needs at least one voter"));
+    }
     reject_duplicates(&source, &nodes)?;
     reject_duplicate_names(&source, &nodes)?;
 
@@ -166,10 +170,10 @@ fn check(
 /// Returns warnings about valid but suspicious settings.
 pub(super) fn warnings(config: &ClusterSpec) -> Vec<String> {
     let mut warnings = Vec::new();
-    let count = config.nodes.len();
+    let count = config.voters().len();
     if count.is_multiple_of(2) {
         let fewer = count - 1;
-        warnings.push(format!("{count} nodes tolerate no more failures than {fewer} would"));
+        warnings.push(format!("{count} voters tolerate no more failures than {fewer} would"));
     }
     for node in &config.nodes {
         for (role, address) in addresses_by_role(node) {

@@ -339,9 +339,9 @@ impl UpArgs {
         let Some(interval) = self.kill_interval else {
             return Ok(None);
         };
-        if down_max(config.nodes.len()) == 0 {
-            let message =
-                format!("a {}-node cluster cannot tolerate a node failure", config.nodes.len());
+        let voters = config.voters().len();
+        if down_max(voters) == 0 {
+            let message = format!("a {voters}-node cluster cannot tolerate a node failure");
             return Err(Failure::usage(message).hint("--kill-interval needs three nodes or more"));
         }
         let seed = self.seed.unwrap_or_else(|| rand::random_range(1..1_000_000));
@@ -411,7 +411,7 @@ impl UpArgs {
             binary: invoked_name(),
             suggested_command: self.suggested_command(cluster.system()),
         };
-        let random = random.map(|random| self.describe_faults(random, config.nodes.len()));
+        let random = random.map(|random| self.describe_faults(random, config.voters().len()));
         let end = (!self.daemon.background).then(|| "Press Ctrl-C to stop the cluster.".to_owned());
         let details = random.into_iter().chain(end).map(|line| width.fold(&line, 8) + "\n");
         format!("{}\n{}", ready.text(width), details.collect::<String>())

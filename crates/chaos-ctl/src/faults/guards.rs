@@ -112,6 +112,9 @@ impl Guards<'_> {
             _ if fault.takes_down() => missing.extend(victims),
             _ => (),
         }
-        missing.len() <= down_max(self.nodes.members().len())
+        let config = self.nodes.cluster().config();
+        let is_voter = |id: &NodeId| config.node(*id).is_none_or(|node| !node.is_learner());
+        let voters = self.nodes.members().into_iter().filter(is_voter).count();
+        missing.into_iter().filter(is_voter).count() <= down_max(voters)
     }
 }

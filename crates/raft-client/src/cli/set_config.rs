@@ -7,6 +7,7 @@ mod last_copy;
 mod next_step;
 mod reconcile;
 mod report;
+mod roles;
 
 use std::path::{Path, PathBuf};
 use std::time::Duration;
@@ -106,7 +107,7 @@ pub(crate) struct SetConfig {
 
     /// Make the membership match this cluster file.
     ///
-    /// All its nodes become voters.
+    /// A node without a `role` becomes a voter, unless it is already a learner.
     #[arg(long, conflicts_with_all = ["add", "remove", "promote", "demote"], value_name = "FILE")]
     pub(super) file: Option<PathBuf>,
 
@@ -162,7 +163,7 @@ impl SetConfig {
         let deadline = Instant::now() + timeout;
         let client = target.client(timeout);
         let base = current_membership(&client, context.timeout, format).await?;
-        let change = self.plan(base.clone(), target)?;
+        let change = self.plan(base.clone(), context)?;
         let differences = change.differences();
 
         if format == Format::Text {
@@ -198,13 +199,10 @@ impl SetConfig {
         Ok(report.render(format))
     }
 
-    fn plan(
-        &self,
-        base: Configuration,
-        target: &ClusterTarget,
-    ) -> Result<MembershipChange, Failure> {
+    fn plan(&self, base: Configuration, context: &Context) -> Result<MembershipChange, Failure> {
+        let Context { target, format, .. } = context;
         let members = match &self.file {
-            Some(file) => members_from_spec(&ClusterSpec::load(file)?, &base)?,
+            Some(file) => members_from_spec(&ClusterSpec::load(file)?, &base, *format)?,
             None => {
                 edited(&base, &self.edits(&base, target)?).map_err(|error| plan_failure(&error))?
             }
@@ -325,8 +323,12 @@ async fn wait(client: &Client, members: &[Member], deadline: Instant) -> Result<
     })
 }
 
-/// The nodes of a cluster file as voters, if the file describes this cluster.
-fn members_from_spec(file: &ClusterSpec, base: &Configuration) -> Result<Vec<Member>, Failure> {
+/// The nodes of a cluster file, if the file describes this cluster.
+fn members_from_spec(
+    file: &ClusterSpec,
+    base: &Configuration,
+    format: Format,
+) -> Result<Vec<Member>, Failure> {
     // A file without a cluster name uses `default`.
     if file.name != base.cluster && file.name != "default" {
         let path = file.path.display();
@@ -337,15 +339,11 @@ fn members_from_spec(file: &ClusterSpec, base: &Configuration) -> Result<Vec<Mem
             Some("use a file with the name of this cluster, or without a name"),
         ));
     }
-    Ok(spec_voters(file))
-}
-
-fn spec_voters(file: &ClusterSpec) -> Vec<Member> {
-    let member = |node: &NodeConfig| {
-        let NodeConfig { id, peer, client, http, .. } = node.clone();
-        Member::new(id.0, MemberRole::Voter, peer, client, http)
-    };
-    file.nodes.iter().map(member).collect()
+    let learners = roles::permanent_learners(base, &[]);
+    if let Some(note) = roles::implicit_learners_note(file, &learners) {
+        print_message(format, "note", &note);
+    }
+    Ok(roles::desired_members(file, &learners))
 }
 
 impl ClusterTarget {

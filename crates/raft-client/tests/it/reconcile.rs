@@ -218,7 +218,7 @@ async fn node_rejects_a_bootstrap_that_may_have_missed_a_cluster() {
     for (id, incarnation, nodes, reason) in [
         (1, first ^ 1, &[1, 2, 3][..], "n1 now has a different data directory"),
         (1, first, &[1], "the cluster file of n1 lists different nodes"),
-        (2, second, &[1, 2, 3], "n2 does not have the lowest ID in its cluster file"),
+        (2, second, &[1, 2, 3], "n2 is not the voter with the lowest ID in its cluster file"),
     ] {
         assert_eq!(found(id, incarnation, nodes).await, Err(reason.to_owned()));
     }

@@ -539,7 +539,7 @@ fn unusual_settings_get_a_warning() {
     let warnings = |text| load_ok(text).warnings();
     assert_eq!(warnings("nodes: [id: 1]"), Vec::<String>::new());
     let even = warnings("nodes: [{id: 1}, {id: 2}]");
-    assert_eq!(even, ["2 nodes tolerate no more failures than 1 would"]);
+    assert_eq!(even, ["2 voters tolerate no more failures than 1 would"]);
     let ports = warnings("nodes: [{id: 1, addr: 'h:32700'}]");
     assert_eq!(ports.len(), 2, "{ports:?}");
     assert!(ports[0].contains("client port of node 1 (h:32800)"), "{ports:?}");

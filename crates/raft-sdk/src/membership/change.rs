@@ -30,6 +30,7 @@ pub struct MembershipChange {
     base: Configuration,
     target: Vec<Member>,
     safeguards: Safeguards,
+    future_voters: Vec<u64>,
 }
 
 /// The leader's safety checks before new voters count towards the quorum.
@@ -129,13 +130,20 @@ impl MembershipChange {
         if base.is_joint {
             return Err(PlanError::UnderWay);
         }
-        Ok(Self { base, target, safeguards: Safeguards::Kept })
+        Ok(Self { base, target, safeguards: Safeguards::Kept, future_voters: Vec::new() })
     }
 
     /// Sets whether the leader checks the new voters first.
     #[must_use]
     pub fn with_safeguards(self, safeguards: Safeguards) -> Self {
         Self { safeguards, ..self }
+    }
+
+    /// Records in the membership that these new learners are to be promoted.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn with_future_voters(self, future_voters: Vec<u64>) -> Self {
+        Self { future_voters, ..self }
     }
 
     /// The effect of the change on each member.
@@ -194,6 +202,7 @@ impl MembershipChange {
             members: self.target.iter().map(member).collect(),
             expected: found.members.iter().map(member_to_wire).collect(),
             force: self.safeguards == Safeguards::Waived,
+            future_voters: self.future_voters.clone(),
         }
     }
 }

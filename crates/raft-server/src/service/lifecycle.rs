@@ -81,12 +81,12 @@ pub(super) async fn request_bootstrap(
 /// brain.
 fn restart_as_only_member(node: &NodeInfo, empty_nodes: &BTreeSet<NodeId>) -> Result<(), String> {
     let id = node.id;
-    let listed: BTreeSet<NodeId> = node.config.nodes.iter().map(|node| node.id).collect();
+    let listed = node.config.voters();
     if listed != *empty_nodes {
         return Err(format!("the cluster file of {id} lists different nodes"));
     }
     if listed.first() != Some(&id) {
-        return Err(format!("{id} does not have the lowest ID in its cluster file"));
+        return Err(format!("{id} is not the voter with the lowest ID in its cluster file"));
     }
     tracing::info!(node = %id, "restarting to bootstrap a cluster at a client's request");
     node.lifecycle.should_bootstrap.store(true, Ordering::Relaxed);

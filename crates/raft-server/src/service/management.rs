@@ -4,7 +4,10 @@ use raft_api::pb::management_rpc_server::ManagementRpc;
 use raft_api::pb::{self, Diagnostics};
 use std::sync::atomic::Ordering;
 
-use raft_api::contact::{NodeAddresses, members_from_wire, members_to_wire, roles_from_wire};
+use raft_api::contact::{
+    NodeAddresses, future_voters, mark_future_voters, members_from_wire, members_to_wire,
+    roles_from_wire,
+};
 use raft_core::{Index, Membership, MembershipChange, NodeId, RoleName, Token};
 use raft_replica::{Outcome, Refused, RequestKind};
 use tokio::sync::oneshot;
@@ -268,6 +271,7 @@ impl Management {
             readmitting: readmitting(&status.membership),
             shedding_reason: shedding.map_or_default(|trouble| trouble.to_string()),
             priority: node.priority,
+            future_voters: future_voters(&status.membership),
         }
     }
 }
@@ -317,8 +321,9 @@ fn role(status: &raft_replica::Status) -> pb::Role {
 fn requested_change(
     request: pb::SetConfigurationRequest,
 ) -> Result<MembershipChange, RequestError> {
-    let pb::SetConfigurationRequest { members, expected, force } = request;
-    let target = members_from_wire(members).map_err(invalid)?;
+    let pb::SetConfigurationRequest { members, expected, force, future_voters } = request;
+    let mut target = members_from_wire(members).map_err(invalid)?;
+    mark_future_voters(&mut target, &future_voters);
     let from =
         if expected.is_empty() { None } else { Some(roles_from_wire(expected).map_err(invalid)?) };
     Ok(MembershipChange { token: Token::default(), target, from, force, replaced: None })

@@ -207,7 +207,7 @@ async fn set_members(cluster: &Cluster, members: Vec<pb::Member>) {
             return false;
         }
         let members = members.clone();
-        let request = pb::SetConfigurationRequest { members, expected: vec![], force: false };
+        let request = pb::SetConfigurationRequest { members, ..Default::default() };
         let response = cluster.management(leader).await.set_configuration(request).await.unwrap();
         response.into_inner().header.unwrap().success
     })

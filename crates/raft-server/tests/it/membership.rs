@@ -30,7 +30,7 @@ async fn try_reconfigure(
     expected: Vec<pb::Member>,
 ) -> pb::SetConfigurationResponse {
     let leader = cluster.leader().await;
-    let request = pb::SetConfigurationRequest { members, expected, force: false };
+    let request = pb::SetConfigurationRequest { members, expected, ..Default::default() };
     let mut management = cluster.management(leader).await;
     management.set_configuration(request).await.unwrap().into_inner()
 }
@@ -415,7 +415,7 @@ async fn a_node_of_another_cluster_cannot_be_added() {
     until("the other cluster", async || cluster.identity(2).await.cluster_id != 0).await;
 
     let members = vec![cluster.member(1, Voter), cluster.member(2, Voter)];
-    let request = pb::SetConfigurationRequest { members, expected: vec![], force: false };
+    let request = pb::SetConfigurationRequest { members, ..Default::default() };
     let response = cluster.management(1).await.set_configuration(request).await.unwrap();
     let header = response.into_inner().header.unwrap();
     assert_eq!(header.refusal(), pb::Refusal::MembershipBehind);

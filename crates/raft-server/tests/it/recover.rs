@@ -324,7 +324,7 @@ async fn add(cluster: &Cluster, leader: u64, id: u64) {
     members.push(cluster.member(id, pb::MemberRole::Voter));
     until("a node to be added", async || {
         let members = members.clone();
-        let request = pb::SetConfigurationRequest { members, expected: vec![], force: false };
+        let request = pb::SetConfigurationRequest { members, ..Default::default() };
         let response = management.clone().set_configuration(request).await;
         response.is_ok_and(|response| response.into_inner().header.unwrap().success)
     })

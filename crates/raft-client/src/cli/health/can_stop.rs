@@ -159,7 +159,7 @@ impl StopRequest {
     async fn poll(&self, format: Format, target: &ClusterTarget) -> StopAdvice {
         // A new client resolves host names again.
         let mut client = target.client(POLL_TIMEOUT);
-        let listed = target.spec.as_ref().map_or(0, |spec| spec.nodes.len());
+        let listed = target.spec.as_ref().map_or(0, |spec| spec.voters().len());
         let id = self.id;
         let mut view = ClusterView::fetch(&client).await;
         let direct_advice = advice(&view, id, listed, &BTreeSet::new());
@@ -234,7 +234,7 @@ async fn restart_blocker(client: &Client, node: &Member) -> Option<String> {
     }
 }
 
-/// `listed` is the number of nodes in the cluster file, and `stopping` holds the other voters that
+/// `listed` is the number of voters in the cluster file, and `stopping` holds the other voters that
 /// are about to stop.
 fn advice(view: &ClusterView, id: u64, listed: usize, stopping: &BTreeSet<u64>) -> StopAdvice {
     let rejection = view.nodes.iter().find_map(|(addr, response)| {
@@ -279,9 +279,9 @@ fn advice(view: &ClusterView, id: u64, listed: usize, stopping: &BTreeSet<u64>) 
         }
         return StopAdvice::Wait("the other voters cannot connect to each other".to_owned());
     }
-    if listed.max(leader.configuration.members.len()) <= 2 {
+    if listed.max(voters.len() + leader.response.status.future_voters.len()) <= 2 {
         return StopAdvice::Now(
-            "a cluster of one or two nodes always loses quorum when one stops".to_owned(),
+            "a cluster of one or two voters always loses quorum when one stops".to_owned(),
         );
     }
     if !stopping.is_empty() && missing_after_stop == voters.len() {

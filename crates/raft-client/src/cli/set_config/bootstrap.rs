@@ -2,14 +2,14 @@
 //!
 //! Nodes that are waiting to join must all respond. One of them becomes the only member, and
 //! reconciliation adds the others. Initial members elect a leader by themselves once all of them
-//! are running, so they only need to be told which ones not to wait for.
+//! are running, so they only need to be told which ones not to wait for. Nobody waits for learners.
 
 use std::time::Duration;
 
 use raft_api::pb::FoundRequest;
 use raft_console::exit::ProgramExit;
 use raft_sdk::internal::health::names;
-use raft_sdk::{Client, FaultKind, Member};
+use raft_sdk::{Client, FaultKind, Member, MemberRole};
 use tokio::time::Instant;
 
 use super::super::Failure;
@@ -62,7 +62,8 @@ impl Bootstrap {
         for node in listed.iter().filter_map(|node| view.response_from(node).ok()) {
             check_name(node, cluster)?;
         }
-        let mut nodes: Vec<&Member> = listed.iter().collect();
+        let mut nodes: Vec<&Member> =
+            listed.iter().filter(|node| node.role == MemberRole::Voter).collect();
         nodes.sort_by_key(|node| node.id);
         if view.responses().any(is_initial_member) {
             self.excuse_absent(client, view, &nodes).await

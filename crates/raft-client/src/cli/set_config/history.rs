@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use raft_sdk::Member;
+use raft_sdk::{Member, MemberRole};
 use tokio::time::Instant;
 
 use super::super::cluster_view::ClusterView;
@@ -46,6 +46,8 @@ impl MemberHistory {
         let mut goal = Vec::new();
         for node in listed {
             match members.member(node.id) {
+                // Another client may have promoted it.
+                Some(member) if member.role == MemberRole::Voter => goal.push(member.clone()),
                 Some(member) => goal.push(member.clone().with_role(node.role)),
                 None if self.was_removed(view, node, now) => (),
                 None => goal.push(node.clone()),

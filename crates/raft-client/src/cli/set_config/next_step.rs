@@ -25,6 +25,7 @@ pub(super) enum NextStep {
     /// Update these members' addresses to match the goal.
     Move(Vec<u64>),
     Promote(Vec<u64>),
+    Demote(Vec<u64>),
     Remove(Vec<u64>),
 }
 
@@ -37,11 +38,11 @@ impl NextStep {
             Self::RemoveEmpty(ids) | Self::Remove(ids) => {
                 members.retain(|member| !ids.contains(&member.id));
             }
-            Self::AddLearners(ids) | Self::Move(ids) | Self::Promote(ids) => {
+            Self::AddLearners(ids) | Self::Move(ids) | Self::Promote(ids) | Self::Demote(ids) => {
                 for node in goal.iter().filter(|node| ids.contains(&node.id)) {
                     let before = members.iter().find(|member| member.id == node.id);
                     let role = match self {
-                        Self::Promote(_) => MemberRole::Voter,
+                        Self::Promote(_) | Self::Demote(_) => node.role,
                         _ => before.map_or(MemberRole::Learner, |member| member.role),
                     };
                     members.retain(|member| member.id != node.id);
@@ -50,6 +51,13 @@ impl NextStep {
             }
         }
         members
+    }
+
+    /// The learners that this step adds, and a later one promotes.
+    pub(super) fn future_voters(&self, goal: &[Member]) -> Vec<u64> {
+        let Self::AddLearners(ids) = self else { return Vec::new() };
+        let voters = goal.iter().filter(|node| node.role == MemberRole::Voter);
+        voters.map(|node| node.id).filter(|id| ids.contains(id)).collect()
     }
 
     /// Describes the completed step.
@@ -63,6 +71,7 @@ impl NextStep {
             Self::AddLearners(ids) => format!("added {} as learner", names(ids)),
             Self::Move(ids) => format!("changed the addresses of {}", names(ids)),
             Self::Promote(ids) => format!("promoted {} to voter", names(ids)),
+            Self::Demote(ids) => format!("demoted {} to learner", names(ids)),
             Self::Remove(ids) => format!("removed {}", names(ids)),
         }
     }
@@ -137,25 +146,39 @@ pub(super) fn next_step(view: &ClusterView, goal: &[Member]) -> NextStep {
         return NextStep::Promote(ids);
     }
 
-    // Remove surplus members only after every node in the goal has its role and its data.
-    for node in goal {
-        let member = members.member(node.id);
-        let is_pending =
-            needs_role_change(node, member) || member.is_some_and(|member| has_moved(member, node));
+    shrink_step(view, leader, goal)
+}
+
+/// Demotes and removes members, but only after every voter in the goal has its role and its data.
+fn shrink_step(view: &ClusterView, leader: &LeaderView, goal: &[Member]) -> NextStep {
+    let members = &leader.configuration;
+    let (voters, learners): (Vec<_>, Vec<_>) =
+        goal.iter().partition(|node| node.role == MemberRole::Voter);
+    let pending = |node: &&Member| {
+        let is_pending = members.member(node.id).is_none_or(|member| {
+            has_moved(member, node) || (node.role == MemberRole::Voter && member.role != node.role)
+        });
         match view.response_from(node) {
-            Err(reason) if is_pending => return NextStep::Wait(reason),
-            Ok(response) if is_pending || !response.has_data() => {
-                return NextStep::Wait(format!("n{} has not received the data yet", node.id));
-            }
-            Ok(_) | Err(_) => (),
+            Err(reason) => is_pending.then_some(NextStep::Wait(reason)),
+            Ok(response) => (is_pending || !response.has_data())
+                .then(|| NextStep::Wait(format!("n{} has not received the data yet", node.id))),
         }
+    };
+    if let Some(wait) = voters.iter().find_map(pending) {
+        return wait;
+    }
+
+    let ids = leader.voters().into_iter().map(|voter| voter.id);
+    let ids: Vec<u64> = ids.filter(|id| learners.iter().any(|node| node.id == *id)).collect();
+    if !ids.is_empty() {
+        return wait_for_quorum(view, leader, &ids).unwrap_or(NextStep::Demote(ids));
     }
     let ids = members.members.iter().map(|member| member.id);
     let ids: Vec<u64> = ids.filter(|id| goal.iter().all(|node| node.id != *id)).collect();
-    if ids.is_empty() {
-        return NextStep::Done;
+    if !ids.is_empty() {
+        return wait_for_quorum(view, leader, &ids).unwrap_or(NextStep::Remove(ids));
     }
-    wait_for_quorum(view, leader, &ids).unwrap_or(NextStep::Remove(ids))
+    learners.iter().find_map(pending).unwrap_or(NextStep::Done)
 }
 
 fn has_moved(member: &Member, node: &Member) -> bool {
@@ -265,6 +288,29 @@ mod tests {
         assert_eq!(step("HHHDD", 3), NextStep::Remove(vec![4, 5]));
         assert_eq!(step("HHH", 1), NextStep::Remove(vec![2, 3]));
         assert_eq!(step("HHD", 3), NextStep::Done, "a node that is down may have its data");
+    }
+
+    /// Like [`step`], if the last of the goal's nodes is a learner.
+    fn step_with_learner(nodes: &str, count: u64) -> NextStep {
+        let mut goal: Vec<_> = (1..=count).map(voter).collect();
+        goal.last_mut().unwrap().role = MemberRole::Learner;
+        next_step(&view(nodes), &goal)
+    }
+
+    #[test]
+    fn learner_in_the_goal_is_added_or_demoted_but_never_promoted() {
+        assert_eq!(step_with_learner("HHHe", 4), NextStep::AddLearners(vec![4]));
+        assert_eq!(step_with_learner("HHHL", 4), NextStep::Done);
+        assert_eq!(step_with_learner("HHHH", 4), NextStep::Demote(vec![4]));
+        assert_eq!(step_with_learner("HHHD", 4), NextStep::Demote(vec![4]));
+        assert_eq!(step_with_learner("HHLH", 4), NextStep::Promote(vec![3]));
+        assert_matches!(step_with_learner("HDH", 3), NextStep::Wait(why) if why.contains("quorum"));
+    }
+
+    #[test]
+    fn absent_learner_delays_no_removal() {
+        assert_eq!(step_with_learner("HHHdH", 4), NextStep::Remove(vec![5]));
+        assert_matches!(step_with_learner("HHHd", 4), NextStep::Wait(why) if why.contains("n4"));
     }
 
     #[test]

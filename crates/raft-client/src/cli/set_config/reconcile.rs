@@ -1,12 +1,13 @@
 //! The reconciliation loop of `set-config`, which runs until the membership matches a cluster file.
 
+use std::collections::BTreeSet;
 use std::path::Path;
 use std::time::Duration;
 
 use raft_config::ClusterSpec;
 use raft_console::exit::ProgramExit;
 use raft_sdk::internal::health::names;
-use raft_sdk::{ChangeError, Client, Member, MembershipChange};
+use raft_sdk::{ChangeError, Client, Member, MemberRole, MembershipChange};
 use serde_json::json;
 use tokio::signal::unix::{SignalKind, signal};
 use tokio::time::{Instant, sleep, timeout};
@@ -18,7 +19,7 @@ use super::bootstrap::{self, Bootstrap, BootstrapStep};
 use super::failed::plan_failure;
 use super::history::MemberHistory;
 use super::next_step::{NextStep, is_unused, next_step};
-use super::{TIMEOUT, last_copy, member_json, spec_voters};
+use super::{TIMEOUT, last_copy, member_json, roles};
 
 /// The poll interval, and the longer one that `--watch` uses when idle.
 const POLL_INTERVAL: Duration = Duration::from_millis(50);
@@ -52,7 +53,7 @@ pub(crate) struct ReconcileOptions {
 
     /// Like --reconcile, but keep running and watch the file.
     ///
-    /// Does not update addresses. If it sees another client add or remove a member, it does not
+    /// Does not update addresses or demote voters. If it sees another client add or remove a member, it does not
     /// undo that change.
     #[arg(long, conflicts_with = "wait", hide_short_help = true)]
     watch: bool,
@@ -84,6 +85,11 @@ pub(super) struct Reconciler<'a> {
     bootstrap: Option<Bootstrap>,
     has_changed: bool,
     history: MemberHistory,
+    /// The permanent learners. One that is being replaced stays here while it is not a member.
+    learners: BTreeSet<u64>,
+    /// The learners that this command has added and will promote. A leader of an earlier version
+    /// does not record them.
+    future_voters: Vec<u64>,
     /// The latest reason for waiting.
     reason: String,
     reporter: WaitReporter,
@@ -110,6 +116,8 @@ impl<'a> Reconciler<'a> {
             bootstrap: options.bootstrap.then(Bootstrap::default),
             has_changed: false,
             history: MemberHistory::default(),
+            learners: BTreeSet::new(),
+            future_voters: Vec::new(),
             reason: "the nodes did not respond in time".to_owned(),
             reporter: WaitReporter::default(),
         })
@@ -196,8 +204,9 @@ impl<'a> Reconciler<'a> {
     /// Polls the cluster and takes at most one step.
     async fn poll(&mut self) -> Result<Progress, Failure> {
         let client = self.client();
-        let listed = spec_voters(&self.spec);
         let view = ClusterView::fetch(&client).await;
+        self.update_learners(&view);
+        let listed = roles::desired_members(&self.spec, &self.learners);
         self.bootstrap.take_if(|_| bootstrap::has_cluster(&view));
         if let Some(bootstrap) = &mut self.bootstrap {
             return Ok(match bootstrap.step(&client, &view, &self.spec.name, &listed).await? {
@@ -237,9 +246,23 @@ impl<'a> Reconciler<'a> {
                 let target = step.applied_to(&base.members, &goal);
                 let change =
                     MembershipChange::new(base, target).map_err(|error| plan_failure(&error))?;
-                self.apply_step(&client, &step, &change).await
+                let future_voters = step.future_voters(&goal);
+                self.future_voters.extend(&future_voters);
+                self.apply_step(&client, &step, &change.with_future_voters(future_voters)).await
             }
         }
+    }
+
+    fn update_learners(&mut self, view: &ClusterView) {
+        let Some(leader) = &view.leader else { return };
+        let members = &leader.configuration;
+        let is_learner =
+            |id: &u64| members.member(*id).is_some_and(|it| it.role == MemberRole::Learner);
+        self.future_voters.retain(is_learner);
+        let future_voters = [&*self.future_voters, &leader.response.status.future_voters].concat();
+        let is_listed = |id: u64| self.spec.nodes.iter().any(|node| node.id.0 == id);
+        self.learners.retain(|id| members.member(*id).is_none() && is_listed(*id));
+        self.learners.extend(roles::permanent_learners(members, &future_voters));
     }
 
     async fn apply_step(
@@ -275,6 +298,9 @@ impl<'a> Reconciler<'a> {
             members.into_iter().flatten().filter_map(|member| view.response_from(member).err())
         {
             print_message(self.context.format, "warning", &format!("warning: {reason}"));
+        }
+        if let Some(note) = roles::implicit_learners_note(&self.spec, &self.learners) {
+            print_message(self.context.format, "note", &note);
         }
         if self.context.format == Format::Json {
             let members =
