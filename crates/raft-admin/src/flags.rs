@@ -277,6 +277,7 @@ impl Flags {
             self.choice("log-level", &LOG_LEVELS).err(),
             self.choice("log-format", &["console", "json"]).err(),
             self.expects_cluster().err(),
+            self.leader_priority().err(),
             self.reject_discovery().err(),
             self.auth_section().err(),
             self.check_corruption_flags().err(),

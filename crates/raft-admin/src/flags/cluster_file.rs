@@ -259,6 +259,13 @@ impl Flags {
         }
     }
 
+    pub(super) fn leader_priority(&self) -> Result<Option<u32>, Failure> {
+        const FLAG: &str = "leader-priority";
+        let invalid =
+            |value| invalid_value(FLAG, value, &format!("a number from 0 to {}", u32::MAX));
+        self.value(FLAG).map(|value| value.parse().map_err(|_| invalid(value))).transpose()
+    }
+
     /// Returns the `cluster` and `nodes` sections.
     pub(super) fn nodes(
         &self,
@@ -294,11 +301,7 @@ impl Flags {
             format!("    http: {}", quoted(http)),
             format!("    listen: {listen}"),
         ];
-        if let Some(value) = self.value("leader-priority") {
-            let invalid =
-                |_| invalid_value("leader-priority", value, "a number from 0 to 2^32 - 1");
-            lines.push(format!("    priority: {}", value.parse::<u32>().map_err(invalid)?));
-        }
+        lines.extend(self.leader_priority()?.map(|priority| format!("    priority: {priority}")));
 
         // In etcd, a name can be empty, and two members can have the same name.
         let mut used_names = BTreeSet::from(["", self.name()]);

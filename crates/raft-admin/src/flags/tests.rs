@@ -238,6 +238,14 @@ fn keepalive_flags_take_effect_in_every_form() {
 }
 
 #[test]
+fn leader_priority_reaches_the_cluster_file() {
+    let (config, id) = start("--leader-priority 7").unwrap();
+    assert_eq!(config.node(id).unwrap().priority, 7);
+    let error = flags("--leader-priority=-1", "").unwrap_err().error;
+    assert!(error.starts_with("--leader-priority: `-1` is not a number"), "{error}");
+}
+
+#[test]
 fn one_error_has_all_failures() {
     let line = "--proxy on --discovery-srv example.com --max-txn-ops many --quota-backend-bytes much \
                 --listen-peer-urls h:1 --listen-client-urls https://h:2";

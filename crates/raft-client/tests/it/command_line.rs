@@ -199,7 +199,7 @@ fn store_commands_work_together() {
     assert_eq!(run(&["propose", "data"]), printed(0, "index 8 term 1 leader n1\n", ""));
     let (code, out, _) = run(&["status"]);
     assert_eq!(code, 0, "{out}");
-    let line = "\ncluster fake   3/3 up   leader n1 term 1   the 3 nodes at index 8 applied the same entries with the same results\n";
+    let line = "\ncluster fake   3/3 up   leader n1 term 1   the 3 nodes at index 8 applied the same entries with the same results   survives 1 more failure\n";
     assert!(out.ends_with(line), "{out}");
     let ids: Vec<&str> = out.lines().skip(1).filter_map(|row| row.split(' ').next()).collect();
     assert_eq!(ids[..3], ["n1", "n2", "n3"], "regardless of the first endpoint: {out}");

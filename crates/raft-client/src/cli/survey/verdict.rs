@@ -69,7 +69,7 @@ pub(in super::super) struct ClusterVerdict {
     pub(in super::super) nodes_up: String,
     /// Which nodes have the same state, and whether they are debug builds. May be empty.
     pub(in super::super) states: String,
-    /// How many more voters can fail. `None` without a leader, or during a membership change.
+    /// How many more voters can fail. `None` if that is unknown, or the nodes have diverged.
     pub(in super::super) failure_tolerance: Option<usize>,
     pub(in super::super) problems: Vec<ProblemText>,
     /// Problems already visible in the table and the summary, such as unresponsive nodes.
@@ -101,7 +101,8 @@ impl ClusterVerdict {
 
         let mut problems = split_brain_problems(nodes, &survey.identities, &clusters);
         let replication = health::replication_problems(&reports, &reports_of(&survey.earlier));
-        let failure_tolerance = tolerance::of(survey, &reports, &replication);
+        let failure_tolerance =
+            tolerance::of(survey, &reports, &replication).filter(|_| health != Health::Unsafe);
         let own_nodes: Vec<_> =
             nodes.iter().filter(|node| !foreign_addrs.contains(&node.addr)).collect();
         problems.extend(member_problems(survey, &own_nodes, replication));

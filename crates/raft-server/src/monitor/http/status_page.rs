@@ -32,6 +32,7 @@ pub(super) async fn status_page(instruments: &Instruments, health: &NodeHealth) 
         "state_hash": format!("{:016x}", status.state_hash),
         "keys": status.keys,
         "sessions": status.sessions,
+        "priority": status.priority,
         "uptime_ms": status.uptime_ms,
         "pid": status.pid,
         "version": status.version,
