@@ -2281,8 +2281,9 @@ pub mod cluster_rpc_client {
         /// Bootstraps a cluster. Fails with FAILED_PRECONDITION unless the node's log is empty.
         ///
         /// A node that is waiting to join becomes the only member. It responds, and then briefly
-        /// closes its ports. It must be the first voter by ID in its cluster file. An initial member
-        /// stops waiting for the voters that the request omits, and seeks election by the rest.
+        /// closes its ports. It must be the voter with the lowest ID in its cluster file. An
+        /// initial member stops waiting for the voters that the request omits, and seeks election
+        /// by the rest.
         pub async fn found(
             &mut self,
             request: impl tonic::IntoRequest<super::FoundRequest>,
@@ -2470,8 +2471,9 @@ pub mod cluster_rpc_server {
         /// Bootstraps a cluster. Fails with FAILED_PRECONDITION unless the node's log is empty.
         ///
         /// A node that is waiting to join becomes the only member. It responds, and then briefly
-        /// closes its ports. It must be the first voter by ID in its cluster file. An initial member
-        /// stops waiting for the voters that the request omits, and seeks election by the rest.
+        /// closes its ports. It must be the voter with the lowest ID in its cluster file. An
+        /// initial member stops waiting for the voters that the request omits, and seeks election
+        /// by the rest.
         async fn found(
             &self,
             request: tonic::Request<super::FoundRequest>,

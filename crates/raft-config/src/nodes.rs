@@ -18,7 +18,7 @@ const NAME_LEN_MAX: usize = 64;
 
 /// Whether a node votes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, serde::Deserialize)]
-#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[cfg_attr(test, derive(schemars::JsonSchema), schemars(inline))]
 #[serde(rename_all = "lowercase")]
 pub enum NodeRole {
     /// It counts towards the quorum, and can lead.

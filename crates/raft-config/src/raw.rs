@@ -92,8 +92,8 @@ pub(super) struct Node {
     pub(super) http: Option<String>,
     /// A unique name for the node, shown in etcd's member list. Default: `n` followed by the ID.
     pub(super) name: Option<String>,
-    /// Whether the node votes. A learner is a read replica. It applies to a new cluster, and
-    /// whenever `set-config --file` runs. Default: a member keeps its role, and a new node votes.
+    /// `voter`, or `learner` for a read replica. The role takes effect in a new cluster, and with
+    /// `set-config --file`. Default: the member's current role, or `voter` for a new node.
     pub(super) role: Option<NodeRole>,
     /// Leadership moves to the healthy voter with the highest priority. A node reads its own when
     /// it starts. Default: 0.

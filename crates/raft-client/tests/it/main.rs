@@ -30,6 +30,7 @@ mod locks;
 mod membership;
 mod pages;
 mod pipe;
+mod placement;
 mod range;
 mod reconcile;
 mod relay;

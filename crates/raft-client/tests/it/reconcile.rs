@@ -18,12 +18,12 @@ use test_support::{Cluster, KillOnDrop, finish, output, server, until};
 const TIMED_OUT: i32 = 124;
 
 /// Up to five nodes. The file `N.yaml` lists the first N of them.
-struct Joiners {
-    cluster: Cluster,
+pub(crate) struct Joiners {
+    pub(crate) cluster: Cluster,
 }
 
 impl Joiners {
-    fn start(ids: &[u64]) -> Self {
+    pub(crate) fn start(ids: &[u64]) -> Self {
         let cluster = Cluster::new(5);
         // The commands must find their nodes without the default cluster file.
         fs::remove_file(cluster.config()).unwrap();
@@ -51,21 +51,21 @@ impl Joiners {
         self.start_with(id, if id <= 3 { "3.yaml" } else { "5.yaml" }, &["--join"]);
     }
 
-    fn start_with(&mut self, id: u64, file: &str, options: &[&str]) {
+    pub(crate) fn start_with(&mut self, id: u64, file: &str, options: &[&str]) {
         let mut server = server(&self.cluster.path(file), id);
         server.args(options);
         self.cluster.clear_log(id);
         self.cluster.run(id, server);
     }
 
-    fn kill(&mut self, ids: &[u64]) {
+    pub(crate) fn kill(&mut self, ids: &[u64]) {
         for &id in ids {
             self.cluster.kill(id);
         }
     }
 
     /// Kills the node and deletes its data directory.
-    fn wipe(&mut self, id: u64) {
+    pub(crate) fn wipe(&mut self, id: u64) {
         self.cluster.kill(id);
         fs::remove_dir_all(self.cluster.data_dir(id)).unwrap();
     }
@@ -81,14 +81,14 @@ impl Joiners {
         client
     }
 
-    fn succeeds(&self, line: &str) -> String {
+    pub(crate) fn succeeds(&self, line: &str) -> String {
         let output = output(&mut self.command(line));
         assert!(output.status.success(), "{line}: {output:?}");
         String::from_utf8(output.stdout).unwrap()
     }
 
     /// Runs the commands concurrently.
-    fn run_concurrently<const N: usize>(&self, lines: [&str; N]) -> [Output; N] {
+    pub(crate) fn run_concurrently<const N: usize>(&self, lines: [&str; N]) -> [Output; N] {
         let children = lines.map(|line| self.command(line).spawn().unwrap());
         children.map(finish)
     }
@@ -104,7 +104,7 @@ impl Joiners {
     }
 
     /// Starts a command and returns once it reports that it is waiting because of `reason`.
-    async fn waiting(&self, line: &str, reason: &str) -> KillOnDrop {
+    pub(crate) async fn waiting(&self, line: &str, reason: &str) -> KillOnDrop {
         let mut command = self.spawn(line);
         until(reason, async || {
             assert_eq!(command.0.try_wait().unwrap(), None, "{}", self.messages());
@@ -118,11 +118,11 @@ impl Joiners {
         self.cluster.client_address(id)
     }
 
-    fn client(&self) -> Client {
+    pub(crate) fn client(&self) -> Client {
         Client::new(Options::new(self.cluster.running().map(|id| self.addr(id))))
     }
 
-    async fn voters(&self) -> Vec<u64> {
+    pub(crate) async fn voters(&self) -> Vec<u64> {
         let members =
             self.client().configuration().await.into_iter().flat_map(|config| config.members);
         members.filter(|member| member.role == MemberRole::Voter).map(|member| member.id).collect()

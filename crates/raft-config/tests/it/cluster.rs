@@ -219,6 +219,7 @@ fn errors_about_nodes_are_reported_with_their_position() {
     explained(&[
         ("version: 1", (1, 1), "at least one node", "nodes: ["),
         ("nodes: []", (1, 8), "at least one node", ""),
+        ("nodes: [{id: 1, role: learner}]", (1, 23), "at least one voter", ""),
         ("nodes: [id: 0]", (1, 13), "0 is not a valid node ID", "IDs start at 1"),
         ("nodes:\n- id: 1\n- id: 2\n- id: 1", (4, 7), "node 1 is already defined on line 2", ""),
         ("nodes: [{id: 1, addr: 'a:1', peer: 'a:1'}]", (1, 36), "which are synonyms", ""),
@@ -532,6 +533,14 @@ fn shell_words_in_directories_are_rejected() {
     let logs = load("nodes: [id: 1]\nrunner: {logs: {dir: ~/logs}}");
     assert!(logs.1.unwrap().check_logs_dir().is_err());
     load("nodes: [id: 1]\nstorage: {dir: /data/a~b$/1$}").1.unwrap().check_data_dirs().unwrap();
+}
+
+#[test]
+fn learner_is_an_initial_member_without_a_vote() {
+    let config = load_ok("nodes: [{id: 1, role: learner}, {id: 2}, {id: 3, role: voter}, {id: 4}]");
+    let members = config.membership();
+    assert_eq!((members.voters.len(), members.learners), (3, [NodeId(1)].into()));
+    assert_eq!(config.warnings(), Vec::<String>::new());
 }
 
 #[test]

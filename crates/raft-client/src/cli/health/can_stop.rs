@@ -279,7 +279,9 @@ fn advice(view: &ClusterView, id: u64, listed: usize, stopping: &BTreeSet<u64>) 
         }
         return StopAdvice::Wait("the other voters cannot connect to each other".to_owned());
     }
-    if listed.max(voters.len() + leader.response.status.future_voters.len()) <= 2 {
+    // Without a file, any learner may be about to vote.
+    let expected = if listed == 0 { leader.configuration.members.len() } else { listed };
+    if expected.max(voters.len() + leader.response.status.future_voters.len()) <= 2 {
         return StopAdvice::Now(
             "a cluster of one or two voters always loses quorum when one stops".to_owned(),
         );
@@ -322,6 +324,7 @@ mod tests {
             ("HHHHD", 2, 5, Some(3), "Wait"),
             ("HHHD", 2, 4, None, "Wait"),
             ("HHL", 2, 0, None, "Wait"),
+            ("HHL", 2, 2, None, "Now"),
             ("HHe", 2, 3, None, "Wait"),
             ("HHDL", 4, 4, None, "Now"),
             ("Hrr", 2, 3, None, "NoMember"),

@@ -1,0 +1,117 @@
+//! Roles and leader priorities in the cluster file, against real servers.
+
+use std::fs;
+use std::time::Duration;
+
+use raft_sdk::{Member, MemberRole, MembershipChange};
+use serde_json::Value;
+use test_support::until;
+
+use crate::reconcile::Joiners;
+
+const RECONCILE: &str = "set-config --file goal.yaml --reconcile --wait";
+
+/// Writes `goal.yaml`, with a node for each item of `keys`.
+fn write_goal(joiners: &Joiners, keys: &[&str]) {
+    let mut yaml = joiners.cluster.yaml_of_first(keys.len(), "joiners", "");
+    for (id, key) in (1..).zip(keys).filter(|(_, key)| !key.is_empty()) {
+        yaml = yaml.replace(&format!("{{id: {id}, "), &format!("{{id: {id}, {key}, "));
+    }
+    fs::write(joiners.cluster.path("goal.yaml"), yaml).unwrap();
+}
+
+/// Starts the nodes `ids` of a new cluster.
+fn start(keys: &[&str], ids: &[u64], options: &[&str]) -> Joiners {
+    let mut joiners = Joiners::start(&[]);
+    write_goal(&joiners, keys);
+    for &id in ids {
+        joiners.start_with(id, "goal.yaml", options);
+    }
+    joiners
+}
+
+fn status(joiners: &Joiners) -> Value {
+    let [status] = joiners.run_concurrently(["-f goal.yaml status -o json"]);
+    serde_json::from_slice(&status.stdout).unwrap()
+}
+
+#[tokio::test]
+async fn learner_delays_no_bootstrap_and_survives_repairs() {
+    let mut joiners = start(&["role: learner", "", "", ""], &[2, 3, 4], &["--join"]);
+    drop(joiners.waiting("set-config --file goal.yaml --bootstrap", "n1 is not responding").await);
+    until("three voters", async || joiners.voters().await == [2, 3, 4]).await;
+    joiners.succeeds("-f goal.yaml put key value");
+
+    joiners.start_with(1, "goal.yaml", &["--join"]);
+    joiners.succeeds(RECONCILE);
+    for id in [1, 3] {
+        joiners.wipe(id);
+        joiners.start_with(id, "goal.yaml", &[]);
+        joiners.succeeds(RECONCILE);
+        assert_eq!(joiners.voters().await, [2, 3, 4]);
+    }
+    assert_eq!(status(&joiners)["nodes"][0]["role"], "learner");
+}
+
+#[tokio::test]
+async fn only_a_role_in_the_file_changes_the_role_of_a_member() {
+    let joiners = start(&["", "", "role: learner"], &[1, 2, 3], &[]);
+    for (role, voters) in [
+        ("role: learner", &[1, 2][..]),
+        ("", &[1, 2]),
+        ("role: voter", &[1, 2, 3]),
+        ("", &[1, 2, 3]),
+        ("role: learner", &[1, 2]),
+    ] {
+        write_goal(&joiners, &["", "", role]);
+        joiners.succeeds(RECONCILE);
+        assert_eq!(joiners.voters().await, voters, "{role}");
+        joiners.succeeds("-f goal.yaml set-config --file goal.yaml");
+        assert_eq!(joiners.voters().await, voters, "{role}");
+    }
+    write_goal(&joiners, &["", "", ""]);
+    let [output] = joiners.run_concurrently([RECONCILE]);
+    assert!(String::from_utf8_lossy(&output.stderr).contains("keeping n3 as learner"));
+}
+
+#[tokio::test]
+async fn interrupted_promotion_is_resumed_but_a_later_demotion_is_kept() {
+    let mut joiners = start(&[""], &[1], &[]);
+    joiners.succeeds("-f goal.yaml put key value");
+    let client = joiners.client();
+    let base = client.configuration().await.unwrap();
+    let (peer, addr) = (joiners.cluster.peer_address(2), joiners.cluster.client_address(2));
+    let learner = Member::new(2, MemberRole::Learner, peer, addr, String::new());
+    let members = [base.members.clone(), vec![learner]].concat();
+    // This is the first step of a reconciliation.
+    let change = MembershipChange::new(base, members).unwrap().with_future_voters(vec![2]);
+    client.change_membership(&change, Duration::from_mins(1)).await.unwrap();
+
+    write_goal(&joiners, &["", ""]);
+    joiners.start_with(2, "goal.yaml", &["--join"]);
+    joiners.succeeds(RECONCILE);
+    assert_eq!(joiners.voters().await, [1, 2]);
+    joiners.succeeds("-f goal.yaml set-config --demote 2");
+    joiners.succeeds(RECONCILE);
+    assert_eq!(joiners.voters().await, [1]);
+}
+
+#[tokio::test]
+async fn leadership_follows_the_priorities_and_status_shows_them() {
+    let mut joiners = start(&["", "priority: 9", "priority: 5"], &[1, 2, 3], &[]);
+    let await_leader = async |joiners: &Joiners, id: u64, tolerance: u64| {
+        until("the preferred leader", async || {
+            let status = status(joiners);
+            status["leader"] == id && status["failure_tolerance"] == tolerance
+        })
+        .await;
+    };
+    await_leader(&joiners, 2, 1).await;
+    let text = joiners.succeeds("-f goal.yaml status");
+    assert!(text.contains("survives 1 more failure\npriorities: n1 0, n2 9, n3 5\n"), "{text}");
+
+    joiners.kill(&[2]);
+    await_leader(&joiners, 3, 0).await;
+    joiners.start_with(2, "goal.yaml", &[]);
+    await_leader(&joiners, 2, 1).await;
+}
