@@ -331,6 +331,7 @@ impl Node {
             round: 0,
             quorum_until: self.now,
             heartbeat_due: self.now.after(self.config.heartbeat),
+            review_due: self.now.after(self.config.heartbeat),
             delegated: Index(0),
             reads: VecDeque::new(),
             change: None,
@@ -341,7 +342,7 @@ impl Node {
         self.undecided = 0;
         self.complete_transfer(self.config.id);
         self.emit_role_change();
-        self.priorities.set_leader(self.config.id, self.now);
+        self.record_leader(self.config.id);
         let event =
             Event::LeaderChanged { leader: Some(self.config.id), term: self.hard_state.term };
         self.effects.events.push(event);

@@ -28,7 +28,7 @@ pub enum Input {
     Transfer {
         /// Identifies the request in its outcome.
         token: Token,
-        /// The target. Without a target, the leader chooses the voter with the longest log.
+        /// The target. Without a target, the leader chooses by priority, distance and log length.
         to: Option<NodeId>,
     },
     /// The state machine has applied all entries up to this index.

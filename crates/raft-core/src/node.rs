@@ -311,15 +311,15 @@ impl Node {
         match &self.role {
             Role::Leader(leader) => {
                 let due = leader.heartbeat_due <= now;
+                let is_review_due = leader.review_due <= now;
                 if self.has_lost_quorum() {
                     self.effects.events.push(Event::QuorumLost);
                     self.become_follower(self.hard_state.term, None);
                 } else if due {
-                    self.transfer_if_stalled();
-                    self.announce_priority();
-                    self.make_way_if_outranked();
-                    self.retry_timeout_now();
+                    self.review_leadership();
                     self.broadcast_heartbeat();
+                } else if is_review_due {
+                    self.review_leadership();
                 }
             }
             Role::Follower(Follower { deadline, .. }) if now < *deadline => (),

@@ -38,7 +38,7 @@ pub(crate) struct Priorities {
     voters: BTreeMap<NodeId, Voter>,
 }
 
-#[derive(Clone, Debug)]
+#[derive(Clone, Copy, Debug)]
 struct Voter {
     announcement: Announcement,
     heard_at: Instant,
@@ -56,27 +56,17 @@ impl Priorities {
     pub(crate) fn new(now: Instant) -> Self {
         Self { started_at: now, ..Self::default() }
     }
-
-    /// Records that a node leads, or is about to.
-    pub(crate) fn set_leader(&mut self, leader: NodeId, now: Instant) {
-        for (id, voter) in &mut self.voters {
-            if *id == leader {
-                voter.leads_since.get_or_insert(now);
-                voter.has_lost_leadership = false;
-            } else if let Some(since) = voter.leads_since.take() {
-                voter.has_lost_leadership = true;
-                // The penalty must grow, because it does not make the next term any longer.
-                voter.record_end(now.since(since), voter.penalty.max(SETTLE_TIME));
-            }
-        }
-    }
 }
 
 impl Voter {
+    fn is_early(&self, lasted: Duration) -> bool {
+        lasted < SHORT.max(self.penalty.saturating_mul(2))
+    }
+
     /// Records the end of a process or a term. If it was too early again, the penalty becomes at
     /// least twice `unreliable_for`.
     fn record_end(&mut self, lasted: Duration, unreliable_for: Duration) {
-        let is_early = lasted < SHORT.max(self.penalty.saturating_mul(2));
+        let is_early = self.is_early(lasted);
         if !is_early {
             self.penalty = Duration::ZERO;
         } else if self.is_suspect {
@@ -124,10 +114,14 @@ impl Node {
         if !members.voters.contains(&from) {
             return;
         }
+        // The first announcement may arrive after the election. Only a young process proves that
+        // its term is young too.
+        let is_new_leader =
+            self.leader() == Some(from) && Duration::from_secs(announcement.uptime_s) < SHORT;
         let voter = self.priorities.voters.entry(from).or_insert(Voter {
             announcement,
             heard_at: self.now,
-            leads_since: None,
+            leads_since: is_new_leader.then_some(self.now),
             has_lost_leadership: false,
             is_suspect: false,
             penalty: Duration::ZERO,
@@ -135,10 +129,10 @@ impl Node {
         let former = core::mem::replace(&mut voter.announcement, announcement);
         voter.heard_at = self.now;
         if former.process != announcement.process {
-            let lasted = Duration::from_secs(former.uptime_s).saturating_add(SETTLE_TIME);
+            let lasted = Duration::from_secs(former.uptime_s);
             // A crash of the leader also ends its term, but is a single failure.
             if !core::mem::take(&mut voter.has_lost_leadership) || !voter.penalty.is_zero() {
-                voter.record_end(lasted, lasted);
+                voter.record_end(lasted, lasted.saturating_add(SETTLE_TIME));
             }
             // The new process has yet to prove itself.
             if let Role::Leader(leader) = &mut self.role
@@ -149,34 +143,59 @@ impl Node {
         }
     }
 
+    /// Records that a node leads, or is about to.
+    pub(crate) fn record_leader(&mut self, leader: NodeId) {
+        let priority = self.priority_of(leader);
+        for (id, voter) in &mut self.priorities.voters {
+            if *id == leader {
+                voter.leads_since.get_or_insert(self.now);
+                voter.has_lost_leadership = false;
+            } else if let Some(since) = voter.leads_since.take() {
+                let lasted = self.now.since(since);
+                // Making way for a higher priority is no failure.
+                if voter.is_early(lasted) && voter.announcement.priority < priority {
+                    continue;
+                }
+                voter.has_lost_leadership = true;
+                // The penalty must grow, because it does not make the next term any longer.
+                voter.record_end(lasted, voter.penalty.max(SETTLE_TIME));
+            }
+        }
+    }
+
     /// Starts a transfer if a voter with a higher priority has been healthy for long enough.
     pub(crate) fn make_way_if_outranked(&mut self) {
         let mut best = None;
-        for (id, penalty) in self.outranking_voters() {
+        for (id, voter) in self.outranking_voters() {
             let Role::Leader(leader) = &self.role else { return };
             let is_healthy = leader.transfer.is_none()
                 && leader.peers.get(id).is_some_and(|peer| self.check_target(id, peer).is_ok());
             let Role::Leader(leader) = &mut self.role else { return };
             let Some(peer) = leader.peers.get_mut(id) else { continue };
             peer.healthy_since = is_healthy.then(|| peer.healthy_since.unwrap_or(self.now));
-            let required = penalty.max(SETTLE_TIME);
-            if peer.healthy_since.is_some_and(|since| required <= self.now.since(since)) {
+            let Some(since) = peer.healthy_since else { continue };
+            let has_settled = voter.penalty.max(SETTLE_TIME) <= self.now.since(since);
+            // An older announcement may be from a former process with another priority.
+            if has_settled && since <= voter.heard_at {
                 best = best.max(Some((self.priority_of(id), id)));
             }
         }
+        let Role::Leader(leader) = &self.role else { return };
+        // A transfer would fail the request for the change.
+        let is_changing = leader.change.is_some() || self.members.active().is_joint();
         if let Some((priority, to)) = best
             && self.config.priority < priority
-            && !self.members.active().is_joint()
+            && !is_changing
         {
-            self.priorities.set_leader(to, self.now);
+            self.record_leader(to);
             self.make_way_for(to);
         }
     }
 
-    /// The voters that have announced a higher priority than this node's, with their penalties.
-    fn outranking_voters(&self) -> Vec<(NodeId, Duration)> {
+    /// The voters that have announced a higher priority than this node's.
+    fn outranking_voters(&self) -> Vec<(NodeId, Voter)> {
         let voters = self.priorities.voters.iter();
         let higher = voters.filter(|(_, voter)| self.config.priority < voter.announcement.priority);
-        higher.map(|(id, voter)| (*id, voter.penalty)).collect()
+        higher.map(|(id, voter)| (*id, *voter)).collect()
     }
 }

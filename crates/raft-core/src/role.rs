@@ -89,6 +89,8 @@ pub(crate) struct Leader {
     pub(crate) quorum_until: Instant,
     /// The time at which the next heartbeat round is due.
     pub(crate) heartbeat_due: Instant,
+    /// When the leader next considers a transfer, even if reads keep postponing `heartbeat_due`.
+    pub(crate) review_due: Instant,
     /// The last index that was delegated to any follower, which may have committed it.
     pub(crate) delegated: Index,
     /// The pending reads, in arrival order.

@@ -99,9 +99,9 @@ impl Node {
 
     /// The best transfer target for a leader whose disk is full.
     ///
-    /// This is the best eligible voter whose heartbeat response in this term
-    /// reported a disk that is neither slow nor full. Without such a report, the next leader could
-    /// have a full disk as well, and leadership would bounce between nodes.
+    /// This is the best eligible voter whose heartbeat response in this term reported a disk that
+    /// is neither slow nor full. Without such a report, the next leader could have a full disk as
+    /// well, and leadership would bounce between nodes.
     pub fn successor_with_space(&self) -> Option<NodeId> {
         let Role::Leader(leader) = &self.role else { return None };
         let has_acked_heartbeat = |peer: &Peer| peer.acked_round != 0;
@@ -114,6 +114,12 @@ impl Node {
         if let Role::Leader(Leader { transfer: Some(transfer), .. }) = &mut self.role {
             transfer.is_optional = true;
         }
+    }
+
+    /// Whether this leader is transferring leadership only because the target outranks it.
+    pub fn is_making_way(&self) -> bool {
+        let Role::Leader(leader) = &self.role else { return false };
+        matches!(leader.transfer, Some(Transfer { request: None, is_optional: true, .. }))
     }
 
     fn start_transfer(&mut self, request: Option<TransferRequest>, to: NodeId) {
@@ -220,7 +226,7 @@ impl Node {
             self.reject(token, Refusal::Transfer(reason));
         }
         if is_optional {
-            self.priorities.set_leader(self.config.id, self.now);
+            self.record_leader(self.config.id);
         } else {
             // This node started the transfer itself because it should not lead, so it steps down
             // anyway, even though that leaves the cluster briefly leaderless.
@@ -228,8 +234,19 @@ impl Node {
         }
     }
 
-    /// Arranges for TimeoutNow to be resent after every heartbeat, in case it was lost.
-    pub(crate) fn retry_timeout_now(&mut self) {
+    /// Starts or retries a transfer if another node should lead. It runs about once per heartbeat
+    /// interval.
+    pub(crate) fn review_leadership(&mut self) {
+        let Role::Leader(leader) = &mut self.role else { return };
+        leader.review_due = self.now.after(self.config.heartbeat);
+        self.transfer_if_stalled();
+        self.announce_priority();
+        self.make_way_if_outranked();
+        self.retry_timeout_now();
+    }
+
+    /// Arranges for TimeoutNow to be resent, in case it was lost.
+    fn retry_timeout_now(&mut self) {
         let Role::Leader(leader) = &mut self.role else { return };
         if let Some(transfer) = &mut leader.transfer {
             transfer.sent = false;
@@ -286,7 +303,7 @@ impl Node {
     /// Transfers leadership if this leader's disk is stalled while the other nodes commit entries
     /// without it. Only such a commit proves that their disks are healthier, because an idle disk
     /// never looks slow. A leader that every quorum needs stays in office, and serves reads.
-    pub(crate) fn transfer_if_stalled(&mut self) {
+    fn transfer_if_stalled(&mut self) {
         // Two more heartbeat rounds let the followers report whether their disks stall as well.
         let rounds = self.config.heartbeat.saturating_mul(2);
         let timeout = self.config.election_timeout.saturating_add(rounds);

@@ -278,3 +278,35 @@ fn acknowledgement_beyond_the_snapshot_ends_its_transfer() {
     peer.on_matched(Index(6), Index(9));
     assert_eq!((peer.state(), peer.next()), ("probe", Index(7)));
 }
+
+/// Starts a round every `interval_ms` for two seconds. The peer responds `round_trip_ms` later,
+/// unless `is_lost` holds for the round.
+fn measured_distance(interval_ms: u64, round_trip_ms: u64, is_lost: fn(u64) -> bool) -> u128 {
+    let mut round_trip = RoundTrip::default();
+    let round_at = |ms: u64| ms.is_multiple_of(interval_ms).then(|| ms / interval_ms);
+    for ms in 0..2000_u64 {
+        let now = Instant(ms * 1000);
+        if let Some(round) = ms.checked_sub(round_trip_ms).and_then(round_at)
+            && !is_lost(round)
+        {
+            round_trip.stop(round, now);
+        }
+        if let Some(round) = round_at(ms) {
+            round_trip.start(round, now);
+        }
+    }
+    round_trip.distance()
+}
+
+#[test]
+fn round_trip_is_independent_of_the_round_rate_and_of_losses() {
+    let losses: [fn(u64) -> bool; 3] =
+        [|_| false, |round| round < 10, |round| round.count_ones() % 3 == 0];
+    for interval_ms in [1, 7, 50] {
+        for is_lost in losses {
+            assert_eq!(measured_distance(interval_ms, 2, is_lost), 0);
+            assert_eq!(measured_distance(interval_ms, 80, is_lost), 16);
+        }
+    }
+    assert_eq!(measured_distance(50, 2, |_| true), u128::MAX);
+}

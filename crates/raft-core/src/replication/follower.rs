@@ -194,7 +194,7 @@ impl Node {
                 if !was_follower {
                     self.emit_role_change();
                 }
-                self.priorities.set_leader(from, self.now);
+                self.record_leader(from);
                 let event = Event::LeaderChanged { leader: Some(from), term: self.hard_state.term };
                 self.effects.events.push(event);
             }

@@ -3,6 +3,7 @@
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::fmt::Write as _;
+use std::time::Duration;
 
 use bytes::Bytes;
 use raft_core::{
@@ -85,6 +86,7 @@ pub(crate) struct Settings {
     pub(crate) apply_bytes: usize,
     pub(crate) apply_lag: usize,
     pub(crate) transfer_lag: usize,
+    pub(crate) election_timeout: Duration,
     pub(crate) fast_failover: bool,
     pub(crate) priorities: BTreeMap<NodeId, u32>,
 }
@@ -105,6 +107,7 @@ impl Default for Settings {
             apply_bytes: 1 << 20,
             apply_lag: 1 << 20,
             transfer_lag: 1 << 20,
+            election_timeout: Duration::from_millis(300),
             fast_failover: true,
             priorities: BTreeMap::new(),
         }
@@ -146,6 +149,7 @@ impl Cluster {
             apply_bytes_max: settings.apply_bytes,
             apply_lag_bytes_max: settings.apply_lag,
             transfer_lag_bytes_max: settings.transfer_lag,
+            election_timeout: settings.election_timeout,
             fast_failover: settings.fast_failover,
             priority: settings.priorities.get(&id).copied().unwrap_or(0),
             ..Config::new(ClusterId(7), id, incarnation)

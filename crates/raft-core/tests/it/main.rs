@@ -11,6 +11,7 @@ mod every_step;
 mod extensions;
 mod fuzz;
 mod imports;
+mod initial_learner;
 mod lockstep;
 mod priority;
 mod random_walk;

@@ -1,6 +1,8 @@
 //! Leader priorities, on the virtual clock of the deterministic cluster.
 
-use raft_core::{Input, NodeId, RoleName, Token};
+use std::time::Duration;
+
+use raft_core::{Input, MembershipChange, NodeId, Proposal, RoleName, Token};
 
 use crate::cluster::Cluster;
 
@@ -16,7 +18,10 @@ struct World {
 impl World {
     /// Starts a voter for each priority, with IDs from 1, and lets leadership settle.
     fn new(priorities: &[u32]) -> Self {
-        let mut cluster = Cluster::default();
+        Self::with_cluster(Cluster::default(), priorities)
+    }
+
+    fn with_cluster(mut cluster: Cluster, priorities: &[u32]) -> Self {
         cluster.set_quiet();
         cluster.settings.voters = priorities.len() as u64;
         cluster.settings.priorities = (1..).map(NodeId).zip(priorities.iter().copied()).collect();
@@ -63,12 +68,32 @@ impl World {
         }
     }
 
-    fn transfer(&mut self, to: Option<u64>) {
+    /// Sends a request to the leader.
+    fn request(&mut self, input: impl FnOnce(Token) -> Input) {
         self.requests += 1;
         let token = Token(self.requests);
         self.cluster.ask(token);
         let leader = NodeId(self.leader().expect("the cluster has a leader"));
-        self.cluster.step(leader, Input::Transfer { token, to: to.map(NodeId) });
+        self.cluster.step(leader, input(token));
+    }
+
+    fn transfer(&mut self, to: Option<u64>) {
+        self.request(|token| Input::Transfer { token, to: to.map(NodeId) });
+    }
+
+    /// Runs with several reads per heartbeat interval. Each starts a round of its own.
+    fn read_for_ms(&mut self, millis: u64) {
+        for _ in 0..millis / STEP_MS {
+            self.request(Input::Read);
+            self.run_ms(STEP_MS);
+        }
+    }
+
+    /// Kills a node, and starts it again half a second later.
+    fn restart(&mut self, id: u64) {
+        self.kill(id);
+        self.run_ms(500);
+        self.cluster.start(NodeId(id));
     }
 
     /// Kills the leader, and returns the milliseconds until another node leads.
@@ -152,12 +177,10 @@ fn node_that_lags_does_not_lead() {
 
 #[test]
 fn crash_loop_stops_attracting_leadership() {
-    for lifetime_ms in [1000, 2900, 5000, 20_000, 45_000] {
+    for lifetime_ms in [1000, 2900, 5000, 20_000, 45_000, 59_000] {
         let mut world = World::new(&[0, 0, 9]);
-        for _ in 0..20 {
-            world.kill(3);
-            world.run_ms(500);
-            world.cluster.start(NodeId(3));
+        for _ in 0..8 {
+            world.restart(3);
             world.run_ms(lifetime_ms);
         }
         // The first crash ends a long life. The loop is evident after two short ones.
@@ -180,4 +203,71 @@ fn unreliable_link_does_not_make_leadership_flap() {
     }
     // The third return is followed by a penalty that outlasts the link.
     assert_eq!(world.leaders, [3, 1].repeat(4));
+}
+
+#[test]
+fn steady_reads_do_not_postpone_the_handover() {
+    let mut world = World::new(&[0, 0, 9]);
+    world.restart(3);
+    world.read_for_ms(4000);
+    assert_eq!(world.leaders, [3, 1, 3]);
+    world.read_for_ms(4000);
+    assert_eq!(world.cluster.nodes[&NodeId(1)].priority_of(NodeId(3)), 9);
+}
+
+#[test]
+fn steady_reads_do_not_keep_a_stalled_leader_in_office() {
+    let mut world = World::new(&[0, 5, 9]);
+    world.cluster.slow_disk(NodeId(3), true);
+    world.request(|token| Input::Propose(vec![Proposal { token, data: "x".into() }]));
+    world.read_for_ms(1000);
+    assert_eq!(world.leaders, [3, 2]);
+}
+
+#[test]
+fn handover_waits_for_a_membership_change() {
+    let mut world = World::new(&[0, 0, 9]);
+    world.restart(3);
+    world.run_ms(2500);
+    let mut target = world.cluster.membership();
+    target.voters.insert(NodeId(4));
+    world.request(|token| {
+        let change = MembershipChange { token, target, from: None, force: false, replaced: None };
+        Input::ChangeMembership(change)
+    });
+    world.run_ms(1500);
+    assert_eq!(world.leaders, [3, 1]);
+
+    world.cluster.join(NodeId(4));
+    world.run_ms(1000);
+    assert_eq!(world.cluster.nodes[&NodeId(1)].membership().voters.len(), 4);
+    assert_eq!(world.leaders, [3, 1, 3]);
+}
+
+#[test]
+fn making_way_earns_no_penalty() {
+    let mut world = World::new(&[0, 0, 0, 5, 9]);
+    for _ in 0..4 {
+        world.restart(5);
+        world.run_ms(70_000);
+    }
+    assert_eq!(world.leaders, [5, 4, 5, 4, 5, 4, 5, 4, 5]);
+
+    world.transfer(Some(1));
+    world.run_ms(100);
+    world.kill(5);
+    world.run_ms(3500);
+    assert_eq!(world.leader(), Some(4));
+}
+
+#[test]
+fn withdrawn_priority_attracts_no_leadership() {
+    // An announcement is then valid for longer than the node needs to settle.
+    let mut cluster = Cluster::default();
+    cluster.settings.election_timeout = Duration::from_millis(1500);
+    let mut world = World::with_cluster(cluster, &[0, 0, 9]);
+    world.cluster.settings.priorities.clear();
+    world.restart(3);
+    world.run_ms(10_000);
+    assert_eq!(world.leaders, [3, 1]);
 }

@@ -48,6 +48,8 @@ struct World {
     sync: Duration,
     /// The one-way message delay.
     delay: Duration,
+    /// The additional delay of the messages from and to each distant node.
+    distances: BTreeMap<NodeId, Duration>,
     machines: BTreeMap<NodeId, Machine>,
     wires: BTreeMap<(Instant, u64), Message>,
     sent: u64,
@@ -70,6 +72,7 @@ impl World {
             seed,
             sync: Duration::from_millis(1),
             delay: Duration::from_micros(300),
+            distances: BTreeMap::new(),
             machines: (1..=nodes).map(|id| (NodeId(id), machine())).collect(),
             wires: BTreeMap::new(),
             sent: 0,
@@ -166,7 +169,8 @@ impl World {
 
     fn send(&mut self, message: Message) {
         self.sent += 1;
-        let arrival = self.now.after(self.delay);
+        let distance = |id| self.distances.get(&id).copied().unwrap_or_default();
+        let arrival = self.now.after(self.delay + distance(message.from) + distance(message.to));
         self.wires.insert((arrival, self.sent), message);
     }
 
@@ -210,12 +214,11 @@ impl World {
         let machine = self.machines.get_mut(&id).expect("a member");
         if let Some((_, jobs)) = machine.syncing.take_if(|(at, _)| *at <= now) {
             let seq = jobs.last().map_or(0, |job| job.seq);
-            for job in jobs {
-                write(&mut machine.durable, &job);
-                for message in job.then_send {
-                    self.sent += 1;
-                    self.wires.insert((now.after(self.delay), self.sent), message);
-                }
+            for job in &jobs {
+                write(&mut machine.durable, job);
+            }
+            for message in jobs.into_iter().flat_map(|job| job.then_send) {
+                self.send(message);
             }
             self.step(id, Input::Persisted { seq });
         }
@@ -353,5 +356,24 @@ fn split_vote_does_not_recur_on_slow_links() {
         });
         let elections: Vec<u64> = elections.collect();
         assert_eq!(elections.iter().max(), Some(&2), "{nodes} nodes, {delay} ms: {elections:?}");
+    }
+}
+
+/// All priorities and logs are equal, so only the distance decides.
+#[test]
+fn graceful_handover_prefers_the_nearest_voter() {
+    for position in 0..4 {
+        let mut world = World::new(0, 5, ms(1));
+        let leader = world.find(Victim::Leader).unwrap();
+        let followers: Vec<NodeId> = (1..=5).map(NodeId).filter(|id| *id != leader).collect();
+        let nearest = followers[position];
+        world.distances = followers.iter().map(|id| (*id, ms(4))).collect();
+        world.distances.remove(&nearest);
+        // The last write has reached every follower, and the next one is not due yet.
+        world.run_until(world.now.after(ms(2015)));
+
+        world.step(leader, Input::Transfer { token: Token(0), to: None });
+        world.run_until(world.now.after(ms(100)));
+        assert_eq!(world.find(Victim::Leader), Some(nearest));
     }
 }
