@@ -12,6 +12,7 @@ mod eviction;
 mod leader_completeness;
 mod ledger;
 mod log_matching;
+mod making_way;
 mod milestones;
 mod monotonicity;
 mod one_outcome;
@@ -147,6 +148,9 @@ impl Witness {
         // invariants catch the consequences.
         if scenario.sabotage != Some(Sabotage::ForgedVotes) {
             invariants.push(Box::<elected::ElectedByMajority>::default());
+        }
+        if scenario.priorities.is_enabled() {
+            invariants.push(Box::new(making_way::MakingWay::new(scenario.priorities.clone())));
         }
         Self {
             trace,

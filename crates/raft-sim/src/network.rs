@@ -36,6 +36,8 @@ pub struct Network {
     delay_us: (u64, u64),
     /// The latency added to every message.
     latency_us: u64,
+    /// The latency added to the messages from and to each distant node.
+    distances_us: BTreeMap<NodeId, u64>,
     /// Bytes per second on each link, or 0 for no limit.
     bandwidth: u64,
     /// When parts of incomplete messages arrive, and on which links.
@@ -75,6 +77,7 @@ impl Network {
             clogged_until: BTreeMap::new(),
             delay_us: scenario.delay_us,
             latency_us: 0,
+            distances_us: BTreeMap::new(),
             bandwidth: scenario.bandwidth,
             partial: BTreeSet::new(),
             extensions: BTreeMap::new(),
@@ -161,12 +164,14 @@ impl Network {
         if copies == 2 {
             sometimes.hit(Mark::MessageDuplicated);
         }
+        let distance_us: u64 = [from, to].iter().filter_map(|id| self.distances_us.get(id)).sum();
+        let latency_us = self.latency_us + distance_us;
         let mut arrivals = Vec::with_capacity(copies);
         for _ in 0..copies {
             let (low, high) = self.delay_us;
             // Most messages are fast, and some are very late.
             let high = if link.rng.chance(100) { high * LATE_FACTOR } else { high };
-            let mut at = now_us.max(released_us) + self.latency_us + link.rng.between(low, high);
+            let mut at = now_us.max(released_us) + latency_us + link.rng.between(low, high);
             if self.reorders {
                 if at < link.last_us {
                     sometimes.hit(Mark::MessageReordered);
@@ -218,6 +223,11 @@ impl Network {
     pub(crate) fn set_latency(&mut self, latency_us: u64) {
         self.latency_us = latency_us;
         self.delay_us = (1, JITTER_MAX_US / LATE_FACTOR);
+    }
+
+    /// Adds latency to the messages from and to one node.
+    pub(crate) fn set_distance(&mut self, id: NodeId, latency_us: u64) {
+        self.distances_us.insert(id, latency_us);
     }
 
     /// Limits each link to this many bytes per second.

@@ -5,6 +5,7 @@
 
 pub(crate) mod conditions;
 pub(crate) mod drill;
+pub(crate) mod priorities;
 mod settings;
 mod workload;
 
@@ -18,6 +19,7 @@ use raft_replica::{FORMAT_VERSION_MAX, KvStore, Options, StateMachine as _};
 use crate::rng::Rng;
 use conditions::Conditions;
 use drill::Drill;
+use priorities::Priorities;
 pub(crate) use workload::Workload;
 
 /// The time within which all members must converge once faults and client operations have stopped.
@@ -214,6 +216,8 @@ pub struct Scenario {
     pub(crate) has_memory_peaks: bool,
     /// The nodes that ask their leader for delegations, as if they had watchers.
     pub(crate) subscribers: BTreeSet<u64>,
+    /// The machines' leader priorities.
+    pub(crate) priorities: Priorities,
     template: Options,
 }
 
@@ -262,6 +266,7 @@ impl Scenario {
         scenario.draw_slow_machine();
         scenario.draw_format_version();
         scenario.draw_conditions();
+        scenario.draw_priorities();
         if !scenario.can_serve_many_clients() {
             scenario.clients.retain(|&number| number <= 4);
         }
@@ -425,6 +430,7 @@ impl Scenario {
             buffer_bytes: usize::MAX,
             has_memory_peaks: false,
             subscribers: BTreeSet::new(),
+            priorities: Priorities::default(),
             template: options(),
         };
         plain.update_derived();
@@ -487,6 +493,7 @@ impl Scenario {
         options.id = id;
         options.fresh_incarnation = Incarnation(fresh);
         options.core.seed = fresh;
+        options.core.priority = self.priorities.of(id);
         options
     }
 }

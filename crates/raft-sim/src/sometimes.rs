@@ -196,6 +196,10 @@ sometimes! {
     FalseHint = "false peer-down notifications",
     /// A leader with a stalled disk transferred its leadership.
     StalledHandedOver = "leadership transfers because of a stalled disk",
+    /// A leader started a transfer to a voter with a higher priority.
+    MadeWay = "leadership transfers to a higher priority",
+    /// The voter with the highest priority waited for more than twice the settle time.
+    PenaltyServed = "leadership transfers delayed by a penalty",
     /// A voter that is not the leader served a read.
     ReadByFollower = "reads served by followers",
     /// A learner served a read.

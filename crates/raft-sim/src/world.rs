@@ -9,6 +9,7 @@ mod faults;
 mod forced_recovery;
 mod lasting_conditions;
 mod operator;
+mod preferred_leader;
 mod recovery;
 mod state_loss;
 mod streams;

@@ -83,6 +83,7 @@ impl Host {
             Event::Transferring { .. } => {
                 if let Some(process) = &mut self.process {
                     process.transfers_for_space = process.is_short_of_space();
+                    marks.add(Mark::MadeWay, u64::from(process.replica().node().is_making_way()));
                 }
             }
             Event::TransferFailed { reason, .. } => {

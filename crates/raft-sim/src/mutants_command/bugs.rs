@@ -71,7 +71,7 @@ impl fmt::Display for Finder {
 }
 
 /// The definition files, in the order in which their mutants run.
-pub(super) const FILES: [&str; 15] = [
+pub(super) const FILES: [&str; 16] = [
     "elections",
     "replication",
     "clients",
@@ -87,6 +87,7 @@ pub(super) const FILES: [&str; 15] = [
     "memory",
     "eviction",
     "repairs",
+    "priorities",
 ];
 
 /// All mutants.

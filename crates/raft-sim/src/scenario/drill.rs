@@ -49,6 +49,11 @@ pub(crate) enum Drill {
     SmallDisks,
     CrowdedMinority,
     LostReserve,
+    PriorityFailover,
+    Handback,
+    CrashLoop,
+    NearestSuccessor,
+    AbsentLearner,
 }
 
 impl Drill {
@@ -87,6 +92,11 @@ impl Drill {
         Self::SmallDisks,
         Self::CrowdedMinority,
         Self::LostReserve,
+        Self::PriorityFailover,
+        Self::Handback,
+        Self::CrashLoop,
+        Self::NearestSuccessor,
+        Self::AbsentLearner,
     ];
 
     /// The drill for a seed. Consecutive seeds cycle through all drills.
@@ -115,6 +125,12 @@ impl Drill {
                 scenario.spares = 2;
             }
             Self::CandidateInDoubt => scenario.nodes = 5,
+            Self::PriorityFailover => scenario.rank_members(nodes, &mut rng),
+            Self::Handback | Self::CrashLoop => scenario.rank_members(1, &mut rng),
+            Self::AbsentLearner => {
+                scenario.nodes = 4;
+                scenario.learners = 1;
+            }
             Self::Idle => scenario.template.check_interval = Duration::from_secs(2),
             Self::Isolation => scenario.driver_limits.parked_bytes = 4 << 10,
             Self::Announcements => scenario.workload.watchers = 1,

@@ -93,6 +93,7 @@ impl Scenario {
             ("unpaced_bytes", &mut self.driver_limits.unpaced_bytes),
             ("memory_peaks", &mut self.has_memory_peaks),
             ("subscribers", &mut self.subscribers),
+            ("priorities", &mut self.priorities),
             ("heartbeat", &mut core.heartbeat),
             ("election_timeout", &mut core.election_timeout),
             ("election_jitter", &mut core.election_jitter),

@@ -13,6 +13,7 @@ mod leadership;
 mod lost_state;
 mod memory;
 mod pauses;
+mod priorities;
 mod storage_faults;
 
 use std::mem;
@@ -89,6 +90,11 @@ fn script(drill: Drill) -> (&'static str, Script) {
         Drill::QuorumInDoubt => ("a node in doubt confirms nothing", lost_state::quorum_in_doubt),
         Drill::CandidateInDoubt => ("a copy needs every vote", lost_state::candidate_in_doubt),
         Drill::Readmission => ("only a dead process is replaced", lost_state::readmission),
+        Drill::PriorityFailover => ("priorities delay no failover", priorities::failover),
+        Drill::Handback => ("a handover fails no request", priorities::handback),
+        Drill::CrashLoop => ("a crash loop attracts no leadership", priorities::crash_loop),
+        Drill::NearestSuccessor => ("the nearest voter succeeds", priorities::nearest_successor),
+        Drill::AbsentLearner => ("a learner delays no voter", distance::absent_learner),
         Drill::Idle => ("an idle cluster stays idle", divergence::idle),
         Drill::DivergedMember => ("a diverged member halts", divergence::diverged_member),
         Drill::RevertedFirstMember => {

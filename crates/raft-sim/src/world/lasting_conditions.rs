@@ -19,6 +19,7 @@ use crate::host::{End, Host};
 use crate::invariants::{Violation, has_quorum};
 use crate::machine::SimStore;
 use crate::scenario::conditions::SNAPSHOT_ENTRIES;
+use crate::scenario::priorities::SETTLE_US;
 
 /// The number of writes that independent clients send within a round trip.
 const WRITES: u64 = 3 * SNAPSHOT_ENTRIES;
@@ -84,7 +85,7 @@ impl World {
         })?;
         let chunk_bytes = self.apply_conditions()?;
         let mut members = self.env.witness.ledger.membership().members();
-        let leader = self.check_election(&members)?;
+        let leader = self.check_lasting_leader(&members)?;
         self.check_first_attempts(leader, &members)?;
 
         if !self.has_quorum_without(&BTreeSet::from([leader])) {
@@ -92,7 +93,7 @@ impl World {
         }
         self.on_host(leader, |host, env| host.end(env, End::Kill));
         members.remove(&leader);
-        let successor = self.check_election(&members)?;
+        let successor = self.check_lasting_leader(&members)?;
         self.check_first_attempts(successor, &members)?;
 
         self.try_on_host(leader, Host::start)?;
@@ -148,6 +149,18 @@ impl World {
                 return Err(self.timeout_violation("the leader keeps changing", ELECTION));
             }
         }
+    }
+
+    /// Like [`World::check_election`], but also lets the first leader make way for a higher
+    /// priority. The restart has cleared all penalties.
+    fn check_lasting_leader(&mut self, members: &BTreeSet<NodeId>) -> Result<NodeId, Violation> {
+        let mut leader = self.check_election(members)?;
+        let deadline_us = self.env.now_us + SETTLE_US + self.duration_us(ELECTION);
+        while !self.has_preferred_leader() {
+            self.check_preferred_leader(deadline_us)?;
+            leader = self.check_election(members)?;
+        }
+        Ok(leader)
     }
 
     /// The leader and its term, unless it is transferring its leadership.

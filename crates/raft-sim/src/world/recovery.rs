@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 use raft_core::{Instant, NodeId};
 
 use super::World;
+use super::preferred_leader::PREFERENCE_TIMEOUT_US;
 use crate::applications::Applications;
 use crate::client::Client;
 use crate::contact;
@@ -34,7 +35,12 @@ impl World {
         self.check_repairs()?;
         self.check_convergence()?;
         self.check_roles()?;
-        self.finish_applications()
+        self.finish_applications()?;
+        if self.env.scenario.priorities.is_enabled() {
+            self.check_preferred_leader(self.env.now_us + PREFERENCE_TIMEOUT_US)?;
+            self.check_convergence()?;
+        }
+        Ok(())
     }
 
     /// Heals all faults, but keeps some nodes stopped or partitioned. The rest form a quorum.

@@ -40,6 +40,24 @@ pub(super) fn one_round_trip(cluster: &mut Cluster<'_>) -> Checked {
     cluster.ensure(delegated < index, "the leader delegates after all subscriptions have expired")
 }
 
+/// A new cluster's learner is absent. The voters elect a leader, and need one round trip as usual.
+/// The learner catches up once it starts.
+pub(super) fn absent_learner(cluster: &mut Cluster<'_>) -> Checked {
+    cluster.world.start_over(cluster.world.env.scenario.clone());
+    let mut voters = cluster.world.env.scenario.ids();
+    let learner = voters.pop().expect("the last node is the learner");
+    cluster.host(learner).switch(false);
+    cluster.await_leader(2 * SECOND)?;
+    cluster.commit(1)?;
+
+    voters.retain(|&id| id != cluster.leader);
+    cluster.followers = voters;
+    one_round_trip(cluster)?;
+    cluster.host(learner).switch(true);
+    cluster.start(learner)?;
+    cluster.await_recovery(SECOND)
+}
+
 /// A follower with a stalled disk delays no read, and ends its subscription. From then on, reads at
 /// the leader do not depend on the other follower's disk either.
 pub(super) fn stalled_subscriber(cluster: &mut Cluster<'_>) -> Checked {
