@@ -7,9 +7,20 @@ use crate::sometimes::Mark;
 
 /// The time within which that voter must lead. Earlier faults may have earned it the maximum
 /// penalty of ten minutes, and the leader's clock may be a fifth too slow.
-pub(super) const PREFERENCE_TIMEOUT_US: u64 = 760_000_000;
+const PREFERENCE_TIMEOUT_US: u64 = 760_000_000;
 
 impl World {
+    /// Checks that the highest priority leads after the faults, if the scenario has priorities.
+    pub(super) fn check_priorities(&mut self) -> Result<(), Violation> {
+        if !self.env.scenario.priorities.is_enabled() {
+            return Ok(());
+        }
+        self.check_preferred_leader(self.env.now_us + PREFERENCE_TIMEOUT_US)?;
+        // A needless handover would take this long to start, and then violate an invariant.
+        self.run_until(self.env.now_us + 2 * SETTLE_US, |_| false)?;
+        self.check_convergence()
+    }
+
     /// Whether there is a leader, and no running voter outranks it.
     pub(super) fn has_preferred_leader(&self) -> bool {
         let priorities = &self.env.scenario.priorities;

@@ -5,7 +5,6 @@ use std::collections::BTreeSet;
 use raft_core::{Instant, NodeId};
 
 use super::World;
-use super::preferred_leader::PREFERENCE_TIMEOUT_US;
 use crate::applications::Applications;
 use crate::client::Client;
 use crate::contact;
@@ -36,11 +35,7 @@ impl World {
         self.check_convergence()?;
         self.check_roles()?;
         self.finish_applications()?;
-        if self.env.scenario.priorities.is_enabled() {
-            self.check_preferred_leader(self.env.now_us + PREFERENCE_TIMEOUT_US)?;
-            self.check_convergence()?;
-        }
-        Ok(())
+        self.check_priorities()
     }
 
     /// Heals all faults, but keeps some nodes stopped or partitioned. The rest form a quorum.

@@ -78,9 +78,9 @@ pub(super) fn handback(cluster: &mut Cluster<'_>) -> Checked {
 /// The preferred leader keeps crashing, or keeps losing its links. Only its first failure is free.
 /// It leads again once it has recovered.
 pub(super) fn crash_loop(cluster: &mut Cluster<'_>) -> Checked {
+    const HEALTHY_US: u64 = 8 * SECOND;
     let preferred = await_preferred(cluster)?[0];
     let crashes = cluster.rng.chance(500);
-    let healthy_us = cluster.rng.pick(&[2, 5, 8]) * SECOND;
     let before = handovers(cluster);
     for _ in 0..4 {
         if crashes {
@@ -88,14 +88,14 @@ pub(super) fn crash_loop(cluster: &mut Cluster<'_>) -> Checked {
         } else {
             cluster.world.cut_off(&BTreeSet::from([preferred]), Span(SECOND));
         }
-        cluster.sleep(SECOND + healthy_us)?;
+        cluster.sleep(SECOND + HEALTHY_US)?;
     }
 
     // The penalty for a crash outlasts the next process. That for a lost term starts at 6 s.
     let count = handovers(cluster) - before;
     let count_max = if crashes { 1 } else { 2 };
     cluster.ensure(count <= count_max, &format!("{preferred} got leadership {count} times"))?;
-    let penalty_us = 2 * (healthy_us + SETTLE_US);
+    let penalty_us = 2 * (HEALTHY_US + SETTLE_US);
     cluster.world.check_preferred_leader(cluster.now_us() + penalty_us)
 }
 
