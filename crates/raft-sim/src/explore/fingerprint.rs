@@ -7,8 +7,8 @@
 //! * fields that do not affect the protocol: the configuration, which never changes; the RNG state,
 //!   which affects only deadlines; the write latency and the number of undecided elections, which
 //!   affect only deadlines and how long a voter rejects other campaigns (a rejection is equivalent
-//!   to a lost request); and whether a disk is slow or a peer is down, which affects only when a
-//!   leader transfers leadership, and to which node;
+//!   to a lost request); and priorities, round trip times, and whether a disk is slow or a peer is
+//!   down, which affect only when a leader transfers leadership, and to which node;
 //! * instants: the fingerprint records only whether one is in the future, in the past, or at least
 //!   an election timeout ago. For the start of a write, it records only whether the write will have
 //!   taken an election timeout when the node's timer fires;
@@ -26,7 +26,7 @@ use raft_core::Instant;
 use crate::rng::{FNV_START, fnv};
 
 /// Fields that do not affect the protocol.
-const SKIPPED: [&[u8]; 10] = [
+const SKIPPED: [&[u8]; 12] = [
     b"config",
     b"rng",
     b"now",
@@ -37,6 +37,8 @@ const SKIPPED: [&[u8]; 10] = [
     b"stalled_until",
     b"latency",
     b"undecided",
+    b"round_trip",
+    b"priorities",
 ];
 
 /// The meaning of numbers and lists in these fields.
