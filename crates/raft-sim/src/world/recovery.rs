@@ -174,7 +174,8 @@ impl World {
         let mut seen_states = BTreeSet::new();
         for id in membership.members() {
             let Some(replica) = self.hosts.get(&id).and_then(Host::replica) else { return false };
-            if self.is_impaired(id) {
+            // The ledger may still hold an overwritten membership beyond the end of all logs.
+            if ledger.is_lost(membership, id) || self.is_recovering(id) {
                 return false;
             }
             let status = replica.status(Instant(0));

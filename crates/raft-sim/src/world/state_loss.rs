@@ -65,9 +65,13 @@ impl World {
 
     /// Whether the cluster cannot count on a node until it has been readmitted or has caught up.
     pub(super) fn is_impaired(&self, id: NodeId) -> bool {
+        self.is_lost(id) || self.is_recovering(id)
+    }
+
+    /// Like [`World::is_impaired`], but ignores whether the node awaits its readmission.
+    pub(super) fn is_recovering(&self, id: NodeId) -> bool {
         let ledger = &self.env.witness.ledger;
-        self.is_lost(id)
-            || ledger.lacks_reverted_entries(id)
+        ledger.lacks_reverted_entries(id)
             || ledger.is_in_doubt(id)
             || self.awaits_bootstrap(id)
             || self.hosts.get(&id).is_some_and(Host::is_in_doubt)
