@@ -12,6 +12,7 @@
 //! its certificate has a subject that this module generates: `n1 of prod`, `admin of prod`, or
 //! `authority of prod 0123abcd`. No other key is ever replaced.
 
+pub mod bundle;
 mod directory;
 mod error;
 mod key;

@@ -1925,6 +1925,32 @@ pub struct GetClientUsageResponse {
     /// The connected clients, and up to 1024 that have disconnected most recently.
     #[prost(message, repeated, tag = "1")]
     pub clients: ::prost::alloc::vec::Vec<ClientUsage>,
+    /// The CAs that the client port trusts, current one first. Each is a hash of its public key.
+    #[prost(fixed64, repeated, tag = "2")]
+    pub trusted_cas: ::prost::alloc::vec::Vec<u64>,
+    /// The CA of the node's own certificate on that port, if it is one of them.
+    #[prost(fixed64, optional, tag = "3")]
+    pub own_ca: ::core::option::Option<u64>,
+    /// The certificates of the open connections, and up to 1024 that have connected most recently.
+    #[prost(message, repeated, tag = "4")]
+    pub certificates: ::prost::alloc::vec::Vec<CertificateUsage>,
+}
+/// The connections from one IP address whose certificates have the same name and CA.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct CertificateUsage {
+    /// The client that the certificate names.
+    #[prost(string, tag = "1")]
+    pub name: ::prost::alloc::string::String,
+    #[prost(string, tag = "2")]
+    pub address: ::prost::alloc::string::String,
+    #[prost(fixed64, tag = "3")]
+    pub ca: u64,
+    /// The number of open connections.
+    #[prost(uint64, tag = "4")]
+    pub connections: u64,
+    /// The time since the latest connection was opened.
+    #[prost(uint64, tag = "5")]
+    pub connected_ms_ago: u64,
 }
 /// The connections with the same name and IP address. The counters start with the node's process.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]

@@ -12,6 +12,7 @@ use raft_rpc::tls::{Credentials, CredentialsError, few_days_until, lacks_name};
 use time::OffsetDateTime;
 
 use super::CA;
+use super::bundle::{CaBundle, CaId};
 use super::stored::StoredCertificate;
 
 /// A node's certificate, key and CA bundle.
@@ -30,6 +31,9 @@ pub struct NodeCertificates {
     pub own: Expiry,
     /// The expiry of the chain's CA, after which some third-party gRPC clients cannot connect.
     pub ca: Expiry,
+    pub trusted: CaBundle,
+    /// The trusted CA that issued the node's certificate.
+    pub issuer: Option<CaId>,
 }
 
 /// When a certificate in a file expires.
@@ -166,7 +170,9 @@ impl NodeFiles {
         };
         let ca = expiry(path.map(|path| path.ca), roots_path);
         let own = expiry(path.map(|path| path.chain), chain_path);
-        Ok(NodeCertificates { files: self, credentials, own, ca })
+        let trusted = CaBundle::new(roots);
+        let issuer = trusted.find_issuer(&chain);
+        Ok(NodeCertificates { files: self, credentials, own, ca, trusted, issuer })
     }
 }
 

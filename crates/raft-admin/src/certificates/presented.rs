@@ -9,6 +9,8 @@ use x509_parser::certificate::X509Certificate;
 use x509_parser::extensions::GeneralName;
 use x509_parser::prelude::FromDer as _;
 
+use super::bundle::CaId;
+
 /// The RFC 5280 length limit for a common name.
 const COMMON_NAME_BYTES_MAX: usize = 64;
 
@@ -21,6 +23,8 @@ pub struct PresentedCertificate {
     ips: Vec<IpAddr>,
     /// `None` unless the subject has exactly one common name that can identify a client.
     pub common_name: Option<String>,
+    /// The trusted CA that issued it. Only set for a connection to the client port.
+    pub issuer: Option<CaId>,
 }
 
 impl PresentedCertificate {
@@ -35,7 +39,8 @@ impl PresentedCertificate {
         };
         let alternatives = parsed.as_ref().and_then(|x509| x509.subject_alternative_name().ok()?);
         let alternatives = alternatives.iter().flat_map(|extension| &extension.value.general_names);
-        Self { der: der.to_vec(), names, ips: alternatives.filter_map(ip).collect(), common_name }
+        let ips = alternatives.filter_map(ip).collect();
+        Self { der: der.to_vec(), names, ips, common_name, issuer: None }
     }
 
     /// The remote certificate, if one was presented.

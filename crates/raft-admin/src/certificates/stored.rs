@@ -45,7 +45,7 @@ impl StoredCertificate {
             .collect()
     }
 
-    fn from_der(der: &[u8]) -> Option<Self> {
+    pub(super) fn from_der(der: &[u8]) -> Option<Self> {
         let (_, parsed) = X509Certificate::from_der(der).ok()?;
         // Ignore invalid extensions, which some old CAs in public bundles have.
         let alternatives = parsed.subject_alternative_name().ok().flatten();

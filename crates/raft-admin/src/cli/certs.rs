@@ -25,9 +25,11 @@ Examples:
   Create certificates for two more clients:
     raft-server certs web backup
 
-  Rotate the CA without downtime. Copy the files after each step:
+  Rotate the CA without downtime. Copy the files after each step.
+  `usage` shows who still uses the old CA:
     raft-server certs --new-authority
     raft-server certs
+    raft-client usage
     raft-server certs --remove-old-authority
 
 Files are written to `tls.dir`, by default `certs` next to the cluster file. Keep `ca.key` \
@@ -189,13 +191,14 @@ fn describe(plan: &CertificatePlan, report: &IssueReport, change: Change) -> Str
     );
     if report.has_pending_ca {
         line(program::with_binary_name(
-            "The new CA is not issuing certificates yet. Once all nodes and clients have their \
-             new files, rerun `raft-server certs`.",
+            "The new CA is not issuing certificates yet. Once all nodes have their new files, \
+             rerun `raft-server certs`.",
         ));
     } else if change == Change::Renew && report.ca_count > 1 {
         line(program::with_binary_name(
-            "The old CA is still trusted. Once all nodes and clients have their new files, run \
-             `raft-server certs --remove-old-authority`.",
+            "The old CA is still trusted. Update the clients first, and restart those that use an \
+             etcd library. Then update the nodes. Once `raft-client usage` shows that nobody uses \
+             the old CA, run `raft-server certs --remove-old-authority`.",
         ));
     }
     out

@@ -1,6 +1,7 @@
 //! The `usage` command.
 
 mod clients;
+mod old_ca;
 
 use std::ffi::OsString;
 
@@ -24,7 +25,11 @@ key. The command counts only keys that you may read, and never prints a value.
 Listing the clients needs full access. A client is a name and an IP address, across all nodes. The address has a port if \
 one open connection has sent most of the requests. REQ/S and BYTES/S cover half a second, in both directions. REQUESTS, \
 BYTES IN (to the nodes), BYTES OUT and LEASES (requests to grant one) are totals since each node started. WATCHES is the \
-number of open watchers.";
+number of open watchers.
+
+While the nodes trust several CAs, the first in `ca.crt` is the current one. The command then lists all nodes and clients \
+whose certificate is from another. A client without a connection stays listed until its address connects with a new \
+certificate. A node forgets its clients when it restarts.";
 
 #[derive(Debug, clap::Args)]
 #[command(after_long_help = DETAILS)]

@@ -31,6 +31,11 @@ impl<T> TlsStream<T> {
         self.tls_state().peer_certificates()?.first().map(AsRef::as_ref)
     }
 
+    /// The peer's DER-encoded certificate, and then the others that it sent.
+    pub fn remote_chain(&self) -> impl Iterator<Item = &[u8]> {
+        self.tls_state().peer_certificates().unwrap_or_default().iter().map(AsRef::as_ref)
+    }
+
     /// The protocol negotiated by ALPN, such as `h2`. `None` if the client offered none.
     pub fn alpn(&self) -> Option<&[u8]> {
         self.tls_state().alpn_protocol()

@@ -18,10 +18,9 @@ impl Client {
     }
 
     /// The clients of the member at this address.
-    pub async fn client_usage(&self, addr: &str) -> Result<Vec<pb::ClientUsage>, Fault> {
+    pub async fn client_usage(&self, addr: &str) -> Result<pb::GetClientUsageResponse, Fault> {
         let request = pb::GetClientUsageRequest {};
-        let usage = self.call_member(addr, async |mut node| node.get_client_usage(request).await);
-        Ok(usage.await?.clients)
+        self.call_member(addr, async |mut node| node.get_client_usage(request).await).await
     }
 
     /// Tells the member at this address that a backup is complete.

@@ -1,4 +1,4 @@
-//! Attributes requests, bytes, watches and leases to clients.
+//! Attributes requests, bytes, watches, leases and CAs to clients.
 //!
 //! A request only increments a counter of its connection. The counters are summed on demand.
 
@@ -6,11 +6,13 @@ use std::collections::BTreeMap;
 use std::net::IpAddr;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
+use std::time::Instant;
 
 use parking_lot::Mutex;
-use raft_api::pb::ClientUsage;
+use raft_api::pb::{CertificateUsage, ClientUsage};
 use raft_etcd::ConnectionInfo;
 
+use crate::security::certificates::bundle::CaId;
 use crate::transport::socket::Traffic;
 
 /// The number of clients whose closed connections are remembered.
@@ -18,6 +20,9 @@ const PAST_CLIENTS_MAX: usize = 1024;
 
 /// A name and a host.
 type ClientKey = (Option<Arc<str>>, Option<IpAddr>);
+
+/// The name in a certificate, the host that presented it, and its CA.
+type CertificateKey = (ClientKey, CaId);
 
 /// The clients of a node.
 #[derive(Clone, Debug, Default)]
@@ -30,12 +35,16 @@ struct State {
     open: BTreeMap<u64, Connection>,
     /// The totals of each client's closed connections, and the event that last changed them.
     past: BTreeMap<ClientKey, (u64, ClientUsage)>,
+    /// When each certificate last opened a connection.
+    connected_at: BTreeMap<CertificateKey, Instant>,
 }
 
 #[derive(Clone, Debug)]
 struct Connection {
     info: Arc<ConnectionInfo>,
     traffic: Arc<Traffic>,
+    certificate: Option<CertificateKey>,
+    opened_at: Instant,
 }
 
 /// Counts a connection as open until it is dropped.
@@ -46,16 +55,56 @@ pub(crate) struct Registration {
 }
 
 impl Clients {
+    /// Adds a connection that has made no call yet. `ca` issued its certificate.
     pub(super) fn register(
         &self,
         info: Arc<ConnectionInfo>,
         traffic: Arc<Traffic>,
+        ca: Option<CaId>,
     ) -> Registration {
+        let mut connection =
+            Connection { info, traffic, certificate: None, opened_at: Instant::now() };
+        // Until a call names a user, the connection has the name of its certificate.
+        connection.certificate = ca.map(|ca| (connection.key(), ca));
         let mut state = self.0.lock();
+        if let Some(certificate) = &connection.certificate {
+            let connected_at = &mut state.connected_at;
+            connected_at.insert(certificate.clone(), connection.opened_at);
+            if connected_at.len() > PAST_CLIENTS_MAX {
+                let oldest = connected_at.values().min().copied();
+                connected_at.retain(|_, at| Some(*at) != oldest);
+            }
+        }
         state.events += 1;
         let id = state.events;
-        state.open.insert(id, Connection { info, traffic });
+        state.open.insert(id, connection);
         Registration { clients: self.clone(), id }
+    }
+
+    /// The certificates of the open and the recent connections.
+    pub(super) fn certificates(&self) -> Vec<CertificateUsage> {
+        let state = self.0.lock();
+        let recent = state.connected_at.iter().map(|(key, at)| (key.clone(), (0, *at)));
+        let mut certificates: BTreeMap<CertificateKey, (u64, Instant)> = recent.collect();
+        for Connection { certificate, opened_at, .. } in state.open.values() {
+            let Some(key) = certificate.clone() else { continue };
+            let (connections, latest) = certificates.entry(key).or_insert((0, *opened_at));
+            *connections += 1;
+            *latest = (*latest).max(*opened_at);
+        }
+        drop(state);
+
+        let mut usage = Vec::new();
+        for (((name, host), ca), (connections, latest)) in certificates {
+            usage.push(CertificateUsage {
+                name: name.as_deref().unwrap_or_default().to_owned(),
+                address: host.map_or_default(|host| host.to_string()),
+                ca: ca.into(),
+                connections,
+                connected_ms_ago: latest.elapsed().as_millis().try_into().unwrap_or(u64::MAX),
+            });
+        }
+        usage
     }
 
     pub(super) fn usage(&self) -> Vec<ClientUsage> {
@@ -110,7 +159,7 @@ impl Connection {
 impl Drop for Registration {
     fn drop(&mut self) {
         let mut state = self.clients.0.lock();
-        let State { events, open, past } = &mut *state;
+        let State { events, open, past, .. } = &mut *state;
         let connection = open.remove(&self.id).expect("only its registration removes a connection");
         *events += 1;
         let (changed_at, usage) = past.entry(connection.key()).or_default();
@@ -130,7 +179,7 @@ mod tests {
     fn connect(clients: &Clients, name: &str, port: u16, requests: usize) -> Registration {
         let info = ConnectionInfo::new(Some(([10, 0, 0, 1], port).into()), Some(name.into()));
         info.count_requests(requests);
-        clients.register(Arc::new(info), Arc::default())
+        clients.register(Arc::new(info), Arc::default(), Some(CaId::of_key(b"ca")))
     }
 
     #[test]
@@ -143,6 +192,19 @@ mod tests {
         assert_eq!((app.requests, app.connections, app.port), (123, 2, 0));
         let _busy = connect(&clients, "app", 4, 200);
         assert_eq!(clients.usage()[0].port, 4);
+    }
+
+    #[test]
+    fn the_certificate_of_an_open_connection_is_never_forgotten() {
+        let clients = Clients::default();
+        let _open = connect(&clients, "app", 1, 0);
+        for number in 0..2 * PAST_CLIENTS_MAX {
+            drop(connect(&clients, &number.to_string(), 1, 0));
+        }
+        let certificates = clients.certificates();
+        assert!(certificates.len() <= PAST_CLIENTS_MAX + 1);
+        let app = certificates.last().unwrap();
+        assert_eq!((&*app.name, app.connections), ("app", 1));
     }
 
     #[test]

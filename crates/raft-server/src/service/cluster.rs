@@ -110,7 +110,14 @@ impl ClusterRpc for Management {
         &self,
         _request: Request<pb::GetClientUsageRequest>,
     ) -> Result<Response<pb::GetClientUsageResponse>, Status> {
-        Ok(Response::new(pb::GetClientUsageResponse { clients: self.context.node.clients.usage() }))
+        let node = &self.context.node;
+        let own = node.security.tls().and_then(|tls| tls.client_port_certificates());
+        Ok(Response::new(pb::GetClientUsageResponse {
+            clients: node.clients.usage(),
+            trusted_cas: own.iter().flat_map(|own| own.trusted.ids()).map(u64::from).collect(),
+            own_ca: own.and_then(|own| own.issuer).map(u64::from),
+            certificates: node.clients.certificates(),
+        }))
     }
 
     async fn confirm_backup(

@@ -111,10 +111,14 @@ pub(crate) async fn serve_clients(services: ClientServices, port: LimitedPort, p
         let client = context.owner_of(socket.remote());
         let info = Arc::new(ConnectionInfo::new(socket.remote().address, owners::name(&client)));
         let traffic = Arc::clone(&socket.remote().traffic);
+        // A node reports the CA of its own certificate.
+        let certificate =
+            socket.remote().certificate.as_ref().filter(|_| client != owners::INTERNAL_OWNER);
+        let ca = certificate.and_then(|certificate| certificate.issuer);
         let calls = Calls::new(ClientConnection {
             access: context.access_of(socket.remote()),
             client,
-            _registration: context.node.clients.register(Arc::clone(&info), traffic),
+            _registration: context.node.clients.register(Arc::clone(&info), traffic, ca),
             info,
             remote: socket.remote().clone(),
             context: context.clone(),

@@ -2,6 +2,7 @@
 
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
+use std::mem::take;
 use std::net::SocketAddr;
 use std::time::Duration;
 
@@ -16,6 +17,8 @@ use serde::Serialize;
 use serde_json::{Value, json};
 use tokio::time::{Instant, sleep};
 
+use super::old_ca::OldCaUsers;
+
 /// The time between the two samples that give the rates.
 const INTERVAL: Duration = Duration::from_millis(500);
 
@@ -25,6 +28,8 @@ pub(super) struct Clients {
     busiest: Option<Vec<Row>>,
     /// The nodes that have not.
     missing: Vec<(String, Fault)>,
+    /// `None` unless a CA rotation is in progress.
+    old_ca: Option<OldCaUsers>,
 }
 
 #[derive(Debug, Default, Serialize)]
@@ -57,16 +62,21 @@ impl Clients {
         };
         let mut rows: BTreeMap<(String, String), Row> = BTreeMap::new();
         let mut missing = Vec::new();
+        let mut reports = Vec::new();
         for (node, samples) in nodes.iter().zip(join_all(nodes.iter().map(sample_twice)).await) {
             match samples {
-                Ok((before, after, elapsed)) => add_node(&mut rows, &before, after, elapsed),
+                Ok((before, mut after, elapsed)) => {
+                    add_node(&mut rows, &before.clients, take(&mut after.clients), elapsed);
+                    reports.push((node, after));
+                }
                 Err(fault) => missing.push((node.addr.clone(), fault)),
             }
         }
         let mut rows: Vec<Row> = rows.into_values().filter(|row| row.requests > 0).collect();
         rows.sort_by_key(|row| Reverse((row.requests_per_s, row.requests)));
         rows.truncate(limit);
-        Self { busiest: (missing.len() < nodes.len()).then_some(rows), missing }
+        let old_ca = OldCaUsers::find(&reports, missing.is_empty());
+        Self { busiest: (missing.len() < nodes.len()).then_some(rows), missing, old_ca }
     }
 
     pub(super) fn text(&self) -> String {
@@ -97,14 +107,14 @@ impl Clients {
                 grouped(row.leases),
             ]
         };
-        self.busiest
-            .as_ref()
-            .map_or_default(|rows| format!("\n{}", table(header, rows.iter().map(cells))))
+        let busiest = self.busiest.as_ref().map(|rows| table(header, rows.iter().map(cells)));
+        let old_ca = self.old_ca.as_ref().map(OldCaUsers::text);
+        busiest.into_iter().chain(old_ca).flat_map(|part| ["\n".to_owned(), part]).collect()
     }
 
     pub(super) fn json(&self) -> Value {
         let missing: Vec<&String> = self.missing.iter().map(|(node, _)| node).collect();
-        json!({ "clients": self.busiest, "nodes_without_clients": missing })
+        json!({ "clients": self.busiest, "nodes_without_clients": missing, "old_ca": self.old_ca })
     }
 
     /// Why clients are missing, if some are.

@@ -25,8 +25,11 @@ fn connect(fixture: &Fixture, access: Access) -> Calls {
     let forwarder = &fixture.forwarder;
     Calls::new(ClientConnection {
         info: Arc::default(),
-        _registration: crate::service::clients::Clients::default()
-            .register(Arc::default(), Arc::default()),
+        _registration: crate::service::clients::Clients::default().register(
+            Arc::default(),
+            Arc::default(),
+            None,
+        ),
         context: forwarder.context.clone(),
         remote: Remote::default(),
         access,

@@ -91,10 +91,14 @@ impl NodeTls {
         stream: T,
         role: PortRole,
     ) -> Result<(TlsStream<T>, Option<PresentedCertificate>), TlsError> {
-        let credentials = self.in_use().accepting(role).expect("the port uses TLS");
+        let in_use = self.in_use();
+        let credentials = in_use.accepting(role).expect("the port uses TLS");
         let secured = credentials.accept(stream).await?;
-        let certificate = PresentedCertificate::from_stream(&secured);
-        if let Some(certificate) = &certificate {
+        let mut certificate = PresentedCertificate::from_stream(&secured);
+        if let Some(certificate) = &mut certificate {
+            if let (PortRole::Clients, Some(own)) = (role, &in_use.clients) {
+                certificate.issuer = own.trusted.issuer_of_verified(secured.remote_chain());
+            }
             if let Some(port) = self.naming.port(role) {
                 certificate.check_allowed(port).map_err(TlsError::Untrusted)?;
             }
@@ -146,6 +150,11 @@ impl NodeTls {
 
     pub(super) fn in_use(&self) -> ActiveCertificates {
         self.certificates.read().clone()
+    }
+
+    /// The active certificates of the client port, if it uses TLS.
+    pub(crate) fn client_port_certificates(&self) -> Option<Arc<NodeCertificates>> {
+        self.in_use().clients
     }
 
     /// The active certificates that expire first.

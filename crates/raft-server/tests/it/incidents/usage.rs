@@ -62,3 +62,44 @@ async fn usage_runs_as_the_given_user() {
     expect(&cluster, 4, "raft-client --user bob:wrong usage");
     cluster.wait_for_log(1, r#"user="bob" by="admin" from="127."#);
 }
+
+#[tokio::test]
+async fn usage_lists_the_users_of_the_old_ca_until_they_have_new_certificates() {
+    let cluster = started().await;
+    let old_ca = || json_of(&cluster, "raft-client usage --json")["old_ca"].clone();
+    let wait_for_users = |nodes: usize, clients: &[(&str, bool)]| {
+        wait_for(&format!("{nodes} nodes and {clients:?}"), || {
+            let users = old_ca();
+            let listed = users["clients"].as_array()?.iter();
+            let listed = listed.map(|row| (row["name"].as_str().unwrap(), row["connections"] != 0));
+            let has_clients = listed.eq(clients.iter().copied());
+            (has_clients && users["nodes"].as_array()?.len() == nodes).then_some(())
+        });
+    };
+    // `backup` connects only before the rotation, and `web` keeps its old file.
+    expect(&cluster, 0, "raft-client --cert certs/backup.pem get-leader; cp certs/web.pem old.pem");
+    let watch = "exec raft-client --cert old.pem watch --prefix web/";
+    let mut watch = cluster.bash(watch).spawn().unwrap();
+    assert_eq!(old_ca(), Value::Null);
+
+    expect(&cluster, 0, "raft-server certs --new-authority");
+    wait_for_users(1, &[("admin", true), ("backup", false), ("web", true)]);
+    assert_has(
+        &expect(&cluster, 0, "raft-client usage --limit 1"),
+        &["OLD CA", "(node)", "backup"],
+    );
+
+    expect(&cluster, 0, "raft-server certs; raft-client --cert certs/web.pem get-leader");
+    wait_for_users(0, &[("backup", false), ("web", true)]);
+
+    watch.kill().unwrap();
+    watch.wait().unwrap();
+    for client in ["web", "backup"] {
+        expect(&cluster, 0, &format!("raft-client --cert certs/{client}.pem get-leader"));
+    }
+    wait_for_users(0, &[]);
+    assert_has(&expect(&cluster, 0, "raft-client usage"), &["\nnobody uses the old CA\n"]);
+
+    expect(&cluster, 0, "raft-server certs --remove-old-authority");
+    wait_for("the end of the rotation", || old_ca().is_null().then_some(()));
+}
