@@ -278,10 +278,16 @@ impl Security {
         Access::from_config(client, rights, has_keys)
     }
 
-    /// Whether the trusted CAs have changed since the connection's certificate was verified.
+    /// Whether the trusted CAs have changed since the connection's certificate was verified, and
+    /// may no longer include its issuer.
     pub(crate) fn is_stale(&self, remote: &Remote) -> bool {
-        let since = |tls: &Arc<NodeTls>| tls.ca_generation.load(Ordering::Acquire);
-        self.0.as_ref().is_some_and(|tls| remote.generation < since(tls))
+        let Some(tls) = &self.0 else { return false };
+        if tls.ca_generation.load(Ordering::Acquire) <= remote.generation {
+            return false;
+        }
+        let issuer = remote.certificate.as_ref().and_then(|certificate| certificate.issuer);
+        let own = tls.client_port_certificates();
+        !own.is_some_and(|own| own.trusted.ids().any(|ca| Some(ca) == issuer))
     }
 }
 

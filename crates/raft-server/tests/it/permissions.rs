@@ -381,13 +381,24 @@ async fn revocation_aborts_only_that_clients_calls() {
     kept.expect_response().await;
 }
 
-/// The new CAs may no longer include the issuer of the client's certificate.
 #[tokio::test]
-async fn a_ca_change_aborts_all_calls() {
+async fn a_ca_rotation_aborts_only_the_calls_of_the_removed_ca() {
     let cluster = started().await;
-    let pending = PendingCall::new(&connect(&cluster, "admin").await, "Kv/Put", put("a")).await;
-    certs(&cluster, &["--new-authority"]);
-    pending.expect_aborted().await;
+    let pending =
+        async || PendingCall::new(&connect(&cluster, "admin").await, "Kv/Put", put("a")).await;
+    let reloads = || cluster.log(1).matches("reloaded certificates").count();
+    let step = async |arguments: &[&str]| {
+        let before = reloads();
+        certs(&cluster, arguments);
+        until("the reload", async || before < reloads()).await;
+    };
+    let old = pending().await;
+    step(&["--new-authority"]).await;
+    step(&["--node", "2"]).await;
+    let new = pending().await;
+    step(&["--remove-old-authority"]).await;
+    old.expect_aborted().await;
+    new.expect_response().await;
 }
 
 #[tokio::test]
