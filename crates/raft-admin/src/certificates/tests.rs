@@ -126,6 +126,22 @@ async fn cross_signing_extends_trust_in_one_direction() {
     assert!(trust(&old_client, &with_overlap).await);
 }
 
+/// An application may give its file to OpenSSL as the CA bundle.
+#[tokio::test]
+async fn a_client_file_loses_the_cross_certificate_with_the_old_ca() {
+    let dir = tempfile::tempdir().unwrap();
+    let wanted = wanted(dir.path());
+    let certificates = || contents(dir.path())["web.pem"].matches("BEGIN CERTIFICATE").count();
+    for change in [Change::Renew, Change::AddCa, Change::Renew] {
+        issue(&wanted, change).unwrap();
+    }
+    assert_eq!(certificates(), 4, "the client's, the cross-certificate, and two CAs");
+    issue(&wanted, Change::RemoveOldCas).unwrap();
+    assert_eq!(certificates(), 2);
+    assert!(trust(&client(dir.path(), "web"), &node(dir.path(), 1)).await);
+    assert!(issue(&wanted, Change::Renew).unwrap().written.is_empty());
+}
+
 #[test]
 fn operator_errors_leave_certificates_intact() {
     let dir = tempfile::tempdir().unwrap();
