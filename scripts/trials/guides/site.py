@@ -1,5 +1,6 @@
 """The machines of one installation, and the checks after each procedure."""
 
+import hashlib
 import re
 import subprocess
 from pathlib import Path
@@ -10,14 +11,23 @@ from .machines import Lan, Machine, boot, require, run, until
 # The servers of a machine, each with its user and its service.
 SERVERS = "ps --no-headers -C raft-server,etcd -o user,unit || true"
 CORRUPTION = "BROKEN-SECTOR"
+# The packages that the deployment guide installs or assumes.
+TOOLS = ["openssh-client", "openssh-server", "prometheus", "rsync"]
+USE_REPOSITORY = """
+rm -rf /etc/apt/sources.list.d/* /etc/apt/apt.conf.d/*
+mkdir -p /var/lib/apt/lists/partial /var/cache/apt/archives/partial /var/cache/debconf /var/lib/ucf/cache /var/log/apt /root/.ssh
+echo 'deb [trusted=yes] file:/share ./' > /etc/apt/sources.list
+apt-get update
+"""
 
 
 class Site:
-    """`work/share` is `/share` on each machine. It has the packages."""
+    """`work/share` is `/share` on each machine. It has the packages, and is their APT repository."""
 
-    def __init__(self, lan: Lan, machines: list[Machine], work: Path) -> None:
+    def __init__(self, lan: Lan, machines: list[Machine], admin: Machine, work: Path) -> None:
         self.lan = lan
         self.machines = machines
+        self.admin = admin
         self.share = work / "share"
         self.etcdctl = work / "etcd-client/usr/bin/etcdctl"
         self.load = Load(lan, self.etcdctl, [])
@@ -28,6 +38,17 @@ class Site:
         for machine in machines:
             machine.replace_disk()
         boot(machines)
+
+    def create_ssh_key(self) -> None:
+        self.admin.run(USE_REPOSITORY + "apt-get install -y openssh-client")
+        self.admin.run("ssh-keygen -t ed25519 -N '' -f /root/.ssh/id_ed25519; cp /root/.ssh/id_ed25519.pub /share")
+        # A replaced machine has a new host key.
+        self.admin.write("/root/.ssh/config", "StrictHostKeyChecking accept-new\nUserKnownHostsFile /dev/null\n")
+
+    def enable_ssh(self, machine: Machine) -> None:
+        """Gives the admin machine access, as a hosting provider does."""
+        machine.run(USE_REPOSITORY + "apt-get install -y openssh-server; systemctl enable --now ssh")
+        machine.run("cp /share/id_ed25519.pub /root/.ssh/authorized_keys")
 
     def check(self) -> None:
         """Checks the services and the data, before and after a reboot of all machines under load."""
@@ -66,12 +87,26 @@ def require_corrupt_files(machine: Machine) -> None:
     require(kept, f"m{machine.number} has deleted its corrupt files")
 
 
-def download_etcd(work: Path) -> None:
-    """Gets Debian's packages of etcd, and unpacks its client for the load."""
+def apt_get(directory: Path, *arguments: str) -> str:
     # apt keeps the environment of the user, which may name a proxy.
-    download = subprocess.run(["apt-get", "download", "etcd-server", "etcd-client"], cwd=work / "share", capture_output=True, text=True, check=False)
-    require(download.returncode == 0, f"could not download etcd: {download.stderr}")
-    run("dpkg-deb", "--extract", next((work / "share").glob("etcd-client_*.deb")), work / "etcd-client")
+    done = subprocess.run(["apt-get", *arguments], cwd=directory, capture_output=True, text=True, check=False)
+    require(done.returncode == 0, f"could not download the packages: {done.stderr}")
+    return done.stdout
+
+
+def download_packages(work: Path) -> None:
+    """Gets etcd and the tools that this machine lacks from Debian, indexes them, and unpacks etcd's client for the load."""
+    share = work / "share"
+    missing = re.findall(r"^Inst (\S+)", apt_get(share, "install", "--simulate", "--no-install-recommends", *TOOLS), re.MULTILINE)
+    apt_get(share, "download", "etcd-server", "etcd-client", *missing)
+    with (share / "Packages").open("w") as index:
+        for package in sorted(share.glob("*.deb")):
+            if not package.name.startswith("raft-"):
+                # The name of a package with an epoch contains a percent sign.
+                file = package.rename(package.with_name(package.name.replace("%", "")))
+                digest = hashlib.sha256(file.read_bytes()).hexdigest()
+                index.write(f"{run('dpkg-deb', '--field', file)}Filename: ./{file.name}\nSize: {file.stat().st_size}\nSHA256: {digest}\n\n")
+    run("dpkg-deb", "--extract", next(share.glob("etcd-client_*.deb")), work / "etcd-client")
 
 
 def with_keys(file: str, replacement: str) -> str:

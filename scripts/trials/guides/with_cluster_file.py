@@ -1,6 +1,7 @@
 """The procedures for nodes with a cluster file. Each continues where the one before it has ended."""
 
 import re
+import shutil
 from collections.abc import Callable
 
 from .load import Load
@@ -12,7 +13,7 @@ FILE = "/etc/raft/cluster.yaml"
 
 
 class Cluster:
-    """The operator keeps the cluster file and the certificates in `/share/own`."""
+    """The operator keeps the cluster file and the certificates in `/share/own`, and works there on the admin machine."""
 
     def __init__(self, site: Site) -> None:
         self.site = site
@@ -25,6 +26,9 @@ class Cluster:
 
     def run(self, node: int, script: str) -> str:
         return self.nodes[node].run(f"cd /etc/raft; N={node}\n{script}")
+
+    def on_admin(self, script: str) -> str:
+        return self.site.admin.run(f"cd /share/own\n{script}")
 
     def run_twice(self, node: int, script: str) -> None:
         """An operator must be able to repeat each command."""
@@ -42,27 +46,30 @@ class Cluster:
         for machine in self.nodes.values():
             machine.run(f"if [ -d /etc/raft ]; then cp /share/own/cluster.yaml {FILE}.new; mv {FILE}.new {FILE}; fi")
 
-    def create_certificates(self, machine: Machine) -> None:
-        machine.run("cd /share/own\n" + Section("tls.md", "Create the certificates").scripts()[0])
+    def create_certificates(self) -> None:
+        self.on_admin(Section("deploy.md", "Create the certificates").scripts()[0])
 
     def prepare(self, node: int) -> None:
         machine = self.nodes[node]
-        install(machine, "raft-server")
-        machine.run(f"cp /share/own/cluster.yaml {FILE}; mkdir /etc/raft/certs")
-        machine.run(f"cp /share/own/certs/{{ca.crt,n{node}.crt,n{node}.key,admin.pem}} /etc/raft/certs")
-        machine.run(Section("tls.md", "Create the certificates").blocks("sh")[0])
+        self.site.enable_ssh(machine)
+        script = Section("deploy.md", "Prepare each machine").scripts()[0]
+        if machine.number != node:
+            script = script.replace("10.0.0.$N", machine.address)
+        self.on_admin(f"N={node}\n{script}")
 
     def deploy(self) -> None:
         """deployment with TLS"""
         site = self.site
-        site.renew(site.machines)
+        site.renew([*site.machines, site.admin])
+        site.create_ssh_key()
+        shutil.rmtree(self.own, ignore_errors=True)
         self.own.mkdir()
-        (self.own / "cluster.yaml").write_text(Section("deploy.md", "Prepare each machine").blocks("yaml")[0])
+        shutil.copy(site.share / "raft-server_new.deb", self.own)
+        (self.own / "cluster.yaml").write_text(Section("deploy.md", "Create the certificates").blocks("yaml")[0])
         admin = self.own / "certs/admin.pem"
         site.load = Load(site.lan, site.etcdctl, [f"--cacert={self.own}/certs/ca.crt", f"--cert={admin}", f"--key={admin}"])
         self.place(dict(enumerate(site.machines[:3], 1)))
-        install(self.nodes[1], "raft-server")
-        self.create_certificates(self.nodes[1])
+        self.create_certificates()
         start, test = Section("deploy.md", "Bootstrap the cluster").scripts()
         for node in (1, 2):
             self.prepare(node)
@@ -77,7 +84,7 @@ class Cluster:
         section = Section("members.md", "Add or remove a node")
         with self.site.load.running():
             self.edit(lambda file: file.replace("storage:", f"  {section.inline('- {id: 4')}\nstorage:"))
-            self.create_certificates(self.nodes[1])
+            self.create_certificates()
             self.place({**self.nodes, 4: self.site.machines[3]})
             self.prepare(4)
             self.run_twice(4, section.scripts()[0])
@@ -117,7 +124,7 @@ class Cluster:
 
     def schedule(self) -> None:
         """scheduled backups"""
-        self.run_twice(1, Section("backups.md", "Schedule backups").blocks("sh")[0])
+        self.run_twice(1, Section("deploy.md", "Enable backups and alerts").scripts()[0])
         self.run(1, "rm /var/backups/raft/*.backup; mkdir -p /run/systemd/system/raft-backup.timer.d")
         soon = "[Timer]\nOnActiveSec=1\nAccuracySec=1\nRandomizedDelaySec=0"
         self.run(1, f"echo '{soon}' > /run/systemd/system/raft-backup.timer.d/soon.conf")
@@ -187,7 +194,7 @@ class Cluster:
             self.run(2, "mv /var/lib/raft/n2 /share/n2; chown -R root: /share/n2")
             self.place({**self.nodes, 2: new})
             self.edit(lambda file: file.replace(old.address, new.address))
-            self.create_certificates(old)
+            self.create_certificates()
             self.prepare(2)
             self.run(2, "mv /share/n2 /var/lib/raft/n2")
             self.run(2, section.inline("systemctl enable"))

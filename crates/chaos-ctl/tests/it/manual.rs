@@ -153,8 +153,9 @@ fn operator_guide_commands_work() {
         .replace("/var/lib/", "lib/")
         .replace("/backup", "backup")
         .replace("prod-8bf585d4-20260101T030000Z", "*");
-    let [first, _, recovered] = files(&pages).try_into().expect("three cluster files");
-    std::fs::write(cluster.config(), first).unwrap();
+    let [first, _prometheus, _, recovered] = files(&pages).try_into().expect("four files");
+    // The nodes are on loopback. `scripts/trials/try-guides` runs these steps with TLS.
+    std::fs::write(cluster.config(), first.split_once("tls:").unwrap().0).unwrap();
     std::fs::write(cluster.path("recovered.yaml"), recovered).unwrap();
 
     let follow = |heading, machines: &[&str]| follow(&pages, heading, machines);
@@ -210,19 +211,31 @@ fn monitoring_page_commands_work() {
     assert!(out.contains("\nraft_has_leader 1\n") && out.contains("\"role\":"), "{out}");
 }
 
+/// A script that starts a local cluster with the deployment guide's certificates and permissions.
+fn start_with_tls(cluster: &Cluster) -> Vec<String> {
+    built("raft-client");
+    let page = read("docs/guides/deploy.md");
+    let file = &files(&page)[0];
+    std::fs::write(cluster.path("access.yaml"), &file[file.find("tls:").unwrap()..]).unwrap();
+    let is_certs = |command: &String| command.starts_with("raft-server certs");
+    vec![
+        "set -e; trap 'chaos-ctl down' EXIT; export RAFT_TIMEOUT=50s".to_owned(),
+        "cat access.yaml >> cluster.yaml".to_owned(),
+        console_commands(&page).into_iter().find(is_certs).unwrap(),
+        "chaos-ctl up --detach --wait".to_owned(),
+    ]
+}
+
 #[test]
 #[ignore = "long: scripts/check runs it"]
 fn tls_guide_commands_work() {
     let cluster = Cluster::supervised();
     let bin = built("raft-server");
-    let page = read("docs/guides/tls.md");
-    let commands = console_commands(&page);
-    let files = files(&page);
-    assert_eq!((commands.len(), files.len()), (6, 1), "{commands:?}");
-    std::fs::write(cluster.path("access.yaml"), &files[0]).unwrap();
-    let mut script = vec!["set -e; trap 'chaos-ctl down' EXIT".to_owned(), commands[0].clone()];
-    script.push("cat access.yaml >> cluster.yaml; chaos-ctl up --detach --wait".to_owned());
-    script.extend_from_slice(&commands[1..]);
+    let mut script = start_with_tls(&cluster);
+    script.push("raft-client --cert certs/web.pem put web/greeting hello".to_owned());
+    let commands = console_commands(&read("docs/guides/tls.md"));
+    assert_eq!(commands.len(), 4, "{commands:?}");
+    script.extend(commands);
     // The nodes need a moment to load the certificates from the new CA.
     script.push(
         "until raft-client --cert certs/web.pem get web/greeting; do sleep 0.2; done".to_owned(),
@@ -248,12 +261,13 @@ fn users_guide_commands_work() {
     if installed("etcdctl").is_none() {
         return;
     }
-    let leader = "$(raft-client get-leader -o raw) ETCDCTL_COMMAND_TIMEOUT=50s RAFT_TIMEOUT=50s";
-    let out = run_against_cluster(
-        &Cluster::supervised(),
-        "docs/guides/users.md",
-        &[("127.0.0.1:7101", leader)],
-    );
+    let cluster = Cluster::supervised();
+    let bin = built("raft-server");
+    let leader = "$(raft-client get-leader -o raw) ETCDCTL_COMMAND_TIMEOUT=50s";
+    let mut script = start_with_tls(&cluster);
+    script.extend(console_commands(&read("docs/guides/users.md").replace("10.0.0.1:7101", leader)));
+    script.push("raft-client --cert certs/web.pem put web/without-password 1".to_owned());
+    let out = bash(&cluster, bin.parent().unwrap(), &script);
     assert!(out.contains("Authentication Enabled\nindex "), "{out}");
 }
 
