@@ -1,5 +1,6 @@
-// An application that writes and watches through the `etcd` client of connect.mjs, until its input ends.
-// It prints a dot for each write that its watcher has seen. Any failed request or missed event is fatal.
+// An application that writes and watches through the `etcd` client of connect.mjs, until its input
+// ends. It prints a dot for each write that its watcher has seen. Any failed request or missed
+// event is fatal.
 
 import assert from "node:assert/strict";
 import { randomUUID } from "node:crypto";
