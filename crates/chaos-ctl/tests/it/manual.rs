@@ -153,7 +153,8 @@ fn operator_guide_commands_work() {
         .replace("/var/lib/", "lib/")
         .replace("/backup", "backup")
         .replace("prod-8bf585d4-20260101T030000Z", "*");
-    let [first, _prometheus, _, recovered] = files(&pages).try_into().expect("four files");
+    let [first, _prometheus, _placement, _renamed, recovered] =
+        files(&pages).try_into().expect("five files");
     // The nodes are on loopback. `scripts/trials/try-guides` runs these steps with TLS.
     std::fs::write(cluster.config(), first.split_once("tls:").unwrap().0).unwrap();
     std::fs::write(cluster.path("recovered.yaml"), recovered).unwrap();

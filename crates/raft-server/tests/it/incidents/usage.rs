@@ -63,7 +63,8 @@ async fn usage_runs_as_the_given_user() {
     cluster.wait_for_log(1, r#"user="bob" by="admin" from="127."#);
 }
 
-#[tokio::test]
+/// The test blocks, so another thread must close the connection that `started` has dropped.
+#[tokio::test(flavor = "multi_thread", worker_threads = 1)]
 async fn usage_lists_the_users_of_the_old_ca_until_they_have_new_certificates() {
     let cluster = started().await;
     let old_ca = || json_of(&cluster, "raft-client usage --json")["old_ca"].clone();
@@ -100,6 +101,6 @@ async fn usage_lists_the_users_of_the_old_ca_until_they_have_new_certificates() 
     wait_for_users(0, &[]);
     assert_has(&expect(&cluster, 0, "raft-client usage"), &["\nnobody uses the old CA\n"]);
 
-    expect(&cluster, 0, "raft-server certs --remove-old-authority");
+    expect(&cluster, 0, "rm certs/n2.*; raft-server certs --remove-old-authority");
     wait_for("the end of the rotation", || old_ca().is_null().then_some(()));
 }
