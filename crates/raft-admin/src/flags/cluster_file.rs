@@ -263,7 +263,7 @@ impl Flags {
         const FLAG: &str = "leader-priority";
         let invalid =
             |value| invalid_value(FLAG, value, &format!("a number from 0 to {}", u32::MAX));
-        self.value(FLAG).map(|value| value.parse().map_err(|_| invalid(value))).transpose()
+        self.value(FLAG).map(|value| value.parse().ok().ok_or_else(|| invalid(value))).transpose()
     }
 
     /// Returns the `cluster` and `nodes` sections.

@@ -107,17 +107,7 @@ impl ClusterVerdict {
             nodes.iter().filter(|node| !foreign_addrs.contains(&node.addr)).collect();
         problems.extend(member_problems(survey, &own_nodes, replication));
         let to_problem = |node: Option<u64>, text: String| ProblemText { node, text };
-        let foreign: Vec<ProblemText> = own_nodes
-            .iter()
-            .filter_map(|node| {
-                let text = wrong_cluster_message(
-                    node,
-                    survey.target.cluster.as_deref()?,
-                    &survey.target.file_name(),
-                )?;
-                Some(to_problem(survey.id(node), text))
-            })
-            .collect();
+        let foreign = wrong_cluster_problems(survey, &own_nodes);
 
         // Report at most one reason why the cluster cannot commit.
         let leader_id = health::leader(&reports).map(|report| report.node_id);
@@ -184,6 +174,16 @@ impl ClusterVerdict {
     pub(in super::super) fn all_problems(&self) -> impl Iterator<Item = &ProblemText> {
         self.problems.iter().chain(&self.shown_above)
     }
+}
+
+/// The nodes that serve a cluster with another name than the cluster file's.
+fn wrong_cluster_problems(survey: &Survey, nodes: &[&NodeStatus]) -> Vec<ProblemText> {
+    let problem = |node: &&NodeStatus| {
+        let cluster = survey.target.cluster.as_deref()?;
+        let text = wrong_cluster_message(node, cluster, &survey.target.file_name())?;
+        Some(ProblemText { node: survey.id(node), text })
+    };
+    nodes.iter().filter_map(problem).collect()
 }
 
 /// The problems with each node's log, disk and memory. `is_lost` means that a quorum has lost its
