@@ -53,6 +53,8 @@ pub(super) struct Reporter {
     is_disputed: bool,
     /// The unreachable voters last logged since the leader was lost.
     unreachable_voters: Vec<NodeId>,
+    /// The same for a node in doubt. A redial can briefly switch between the two messages.
+    awaited_voters: Vec<NodeId>,
     /// Rate-limits election log lines. A partitioned node starts several elections a second.
     campaigns: LogThrottle<(Term, &'static str)>,
 }
@@ -77,6 +79,7 @@ impl Reporter {
             logged_replaced_peers: BTreeSet::new(),
             is_disputed: false,
             unreachable_voters: Vec::new(),
+            awaited_voters: Vec::new(),
             campaigns: LogThrottle::default(),
         }
     }
@@ -108,7 +111,7 @@ impl Reporter {
 
     /// Logs that this node, which is in doubt, cannot reach these voters.
     pub(super) fn log_awaited_voters(&mut self, unreachable: Vec<NodeId>, is_bootstrapping: bool) {
-        if !unreachable.is_empty() && unreachable != self.unreachable_voters {
+        if !unreachable.is_empty() && unreachable != self.awaited_voters {
             let peers = unreachable.iter().map(NodeId::to_string).collect::<Vec<_>>().join(", ");
             let reason = if is_bootstrapping {
                 "this node has no data, and a new cluster needs all its nodes. If the missing ones \
@@ -120,7 +123,7 @@ impl Reporter {
             };
             tracing::info!(node = %self.me, "waiting for {peers}: {reason}");
         }
-        self.unreachable_voters = unreachable;
+        self.awaited_voters = unreachable;
     }
 
     /// Logs and counts a readmission, and logs the start and the end of a dispute.
@@ -236,6 +239,7 @@ impl Reporter {
                 self.count_leader(leader, term);
                 if leader.is_some() {
                     self.unreachable_voters.clear();
+                    self.awaited_voters.clear();
                 }
             }
             Event::Campaigning { cause, term } => self.on_campaign(cause, term),
