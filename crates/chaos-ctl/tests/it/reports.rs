@@ -117,6 +117,15 @@ const FAULTS_ON_PAGE: &str = "(() => {
     };
 })()";
 
+/// The terminal prints a fault's line once the cluster has recovered. The report also counts any
+/// outage from then until the next fault, so only this clause can differ.
+fn without_later_outages(text: &str) -> String {
+    let mut parts = text.split("; after the fault ended, writes stopped for ");
+    let start = parts.next().unwrap_or_default().to_owned();
+    // A duration ends with `s` or `ms`.
+    parts.fold(start, |kept, part| kept + part.split_once('s').expect("a duration").1)
+}
+
 #[test]
 #[ignore = "long: scripts/check runs it"]
 fn demo_report_names_and_times_each_fault_like_the_terminal() {
@@ -138,7 +147,9 @@ fn demo_report_names_and_times_each_fault_like_the_terminal() {
     for (index, caption) in captions.iter().enumerate() {
         let (name, sentence) = caption.as_str().unwrap().split_once(": ").unwrap();
         assert_eq!(name, format!("#{} {}", index + 1, page["names"][index].as_str().unwrap()));
-        assert!(terminal.contains(sentence), "{sentence}: {terminal}");
+        let is_printed =
+            without_later_outages(&terminal).contains(&without_later_outages(sentence));
+        assert!(is_printed, "{sentence}: {terminal}");
         assert!(list("timeline").contains(caption), "{caption}");
         let mut lengths = page["outages"][index].as_str().unwrap().split(", then ");
         let is_in_sentence =
