@@ -45,7 +45,7 @@ use std::mem;
 use std::time::Duration;
 
 use bytes::Bytes;
-use raft_core::{Instant, Membership, Message, NodeId, Token};
+use raft_core::{ExtensionBody, Instant, Membership, Message, NodeId, Token};
 
 use self::clock::Pauses;
 use self::delayed::DelayedWrites;
@@ -313,6 +313,10 @@ impl<S: StateMachine> Driver<S> {
         self.evict_if_due(now);
         self.delegate_commits(now);
         let mut turn = self.replica.take();
+        if self.is_stopping() {
+            // The next leader must not make way for a node that is about to exit.
+            turn.extensions.retain(|it| !matches!(it.body, ExtensionBody::Priority(_)));
+        }
         turn.extensions.extend(self.renew_subscription(now, env));
         turn.extensions.extend(self.exchange_disk_sizes(now));
         self.announce_commit(now, &mut turn.send, env);

@@ -7,8 +7,8 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use raft_core::{
-    AppendReply, Body, Heartbeat, Incarnation, Index, Instant, LogId, Member, Membership,
-    MembershipChange, Message, NodeId, Persist, Term, Token, VoteRequest,
+    AppendReply, Body, Extension, ExtensionBody, Heartbeat, Incarnation, Index, Instant, LogId,
+    Member, Membership, MembershipChange, Message, NodeId, Persist, Term, Token, VoteRequest,
 };
 use raft_kv::auth::{AuthChange, ChangeKind, Identity};
 use raft_replica::driver::{
@@ -79,6 +79,7 @@ struct Node {
     last_token: u64,
     unsynced: Vec<Persist>,
     sent: Vec<Message>,
+    priority_announcements: usize,
     submitted: Vec<Token>,
     results: BTreeMap<Token, Result<Outcome, Rejection>>,
     is_snapshot_urgent: bool,
@@ -88,7 +89,8 @@ impl Node {
     fn open(disk: &MemDisk, voters: u64) -> Self {
         let disk: Arc<dyn Disk> = Arc::new(disk.clone());
         let bootstrap = Membership::of_voters((1..=voters).map(NodeId));
-        let options = Options { bootstrap, ..options() };
+        let mut options = Options { bootstrap, ..options() };
+        options.core.priority = 1;
         let now = Instant(0);
         let Opened { replica, wal, .. } =
             raft_replica::open(&disk, root(), options, KvStore::default, now).unwrap();
@@ -100,6 +102,7 @@ impl Node {
             last_token: 0,
             unsynced: Vec::new(),
             sent: Vec::new(),
+            priority_announcements: 0,
             submitted: Vec::new(),
             results: BTreeMap::new(),
             is_snapshot_urgent: false,
@@ -119,6 +122,12 @@ impl Node {
     /// Starts one of three nodes, which follows node 3.
     fn follower() -> Self {
         let mut node = Self::open(&MemDisk::new(), 3);
+        node.receive_heartbeat();
+        node.sync();
+        node
+    }
+
+    fn receive_heartbeat(&mut self) {
         let heartbeat = Heartbeat {
             round: 1,
             commit: Index(0),
@@ -126,9 +135,7 @@ impl Node {
             clearance: None,
             commit_term: None,
         };
-        node.receive(3, 1, Body::Heartbeat(heartbeat));
-        node.sync();
-        node
+        self.receive(3, 1, Body::Heartbeat(heartbeat));
     }
 
     fn run(&mut self) {
@@ -143,6 +150,8 @@ impl Node {
             self.results
                 .extend(turn.answers.into_iter().map(|answer| (answer.token, Ok(answer.outcome))));
             self.sent.extend(turn.send);
+            let is_priority = |it: &&Extension| matches!(it.body, ExtensionBody::Priority(_));
+            self.priority_announcements += turn.extensions.iter().filter(is_priority).count();
             self.unsynced.extend(turn.persist);
             if !self.driver.resume(self.now, &self.env) {
                 return;
@@ -464,4 +473,21 @@ fn a_forwarded_write_is_awaited_until_it_is_cancelled() {
     node.sleep(Duration::from_millis(200));
     assert_eq!(node.results[&cancelled], Ok(Outcome::Refused(Refused::OutcomeUnknown)));
     assert!(!node.results.contains_key(&other));
+}
+
+/// Otherwise it could regain leadership while it drains.
+#[test]
+fn a_stopping_node_withdraws_its_priority() {
+    for is_stopping in [false, true] {
+        let mut node = Node::follower();
+        if is_stopping {
+            node.driver.stop(node.now);
+        }
+        node.priority_announcements = 0;
+        for _ in 0..10 {
+            node.sleep(Duration::from_millis(50));
+            node.receive_heartbeat();
+        }
+        assert_eq!(node.priority_announcements == 0, is_stopping);
+    }
 }
