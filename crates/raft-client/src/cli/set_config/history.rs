@@ -18,12 +18,14 @@ pub(super) struct MemberHistory {
     added_by_others: BTreeSet<u64>,
     /// The members that the file did not list at the last poll.
     unlisted: BTreeSet<u64>,
+    /// The members that have been learners since the file first listed them as such.
+    seen_as_learner: BTreeSet<u64>,
 }
 
 impl MemberHistory {
     /// Returns the desired membership: the nodes `listed` in the cluster file, adjusted so that
-    /// additions and removals by other clients are not undone. Existing members keep their
-    /// addresses.
+    /// additions, removals and promotions by other clients are not undone. Existing members keep
+    /// their addresses.
     pub(super) fn goal(
         &mut self,
         view: &ClusterView,
@@ -42,12 +44,19 @@ impl MemberHistory {
         let unlisted_before = std::mem::replace(&mut self.unlisted, unlisted);
         let removable = &unlisted_before - &self.added_by_others;
         self.last_seen_at.extend(members.members.iter().map(|member| (member.id, now)));
+        let learners = |nodes: &[Member]| {
+            let learners = nodes.iter().filter(|node| node.role == MemberRole::Learner);
+            learners.map(|node| node.id).collect::<BTreeSet<_>>()
+        };
+        self.seen_as_learner =
+            &(&self.seen_as_learner | &learners(&members.members)) & &learners(listed);
 
         let mut goal = Vec::new();
         for node in listed {
             match members.member(node.id) {
-                // Another client may have promoted it.
-                Some(member) if member.role == MemberRole::Voter => goal.push(member.clone()),
+                Some(member) if self.seen_as_learner.contains(&node.id) => {
+                    goal.push(member.clone())
+                }
                 Some(member) => goal.push(member.clone().with_role(node.role)),
                 None if self.was_removed(view, node, now) => (),
                 None => goal.push(node.clone()),
@@ -100,6 +109,16 @@ mod tests {
         let goal = |polls| goal_after(polls, u64::MAX);
         assert_eq!(goal(&[("HHH", 3), ("Hrr", 3), ("Hrr", 3)]), [1]);
         assert_eq!(goal(&[("H", 1), ("HLH", 1), ("HHH", 1), ("HHH", 1)]), [1, 2, 3]);
+    }
+
+    #[test]
+    fn voter_is_demoted_unless_another_client_has_promoted_it() {
+        let listed = [voter(1), voter(2).with_role(MemberRole::Learner)];
+        let mut history = MemberHistory::default();
+        let mut role_for = |nodes| history.goal(&view(nodes), &listed, Instant::now())[1].role;
+        assert_eq!(role_for("HH"), MemberRole::Learner);
+        assert_eq!(role_for("HL"), MemberRole::Learner);
+        assert_eq!(role_for("HH"), MemberRole::Voter);
     }
 
     #[test]

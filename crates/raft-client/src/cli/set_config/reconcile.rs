@@ -53,8 +53,8 @@ pub(crate) struct ReconcileOptions {
 
     /// Like --reconcile, but keep running and watch the file.
     ///
-    /// Does not update addresses or demote voters. If it sees another client add or remove a
-    /// member, it does not undo that change.
+    /// Does not update addresses. If it sees another client add, remove or promote a member, it
+    /// does not undo that change.
     #[arg(long, conflicts_with = "wait", hide_short_help = true)]
     watch: bool,
 }
