@@ -5,6 +5,9 @@ imagePullSecrets: []
 # The number of nodes, from 1 to 9.
 replicas: 3
 
+# The role and leader priority of single nodes, by ID: {"1": {priority: 10}, "4": {role: learner}}. See docs/guides/members.md.
+nodes: {}
+
 # The Kubernetes DNS domain. If empty, hostnames resolve only within the release namespace. Do not change it after installation.
 clusterDomain: cluster.local
 

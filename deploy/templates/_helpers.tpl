@@ -25,19 +25,21 @@ labels: {app: {{ $name }}}
 {{- mergeOverwrite $settings .Values.config | toYaml }}
 {{- end }}
 
-{{/* The cluster file. Takes the root context and a list of node IDs. */}}
+{{/* The cluster file. Takes the root context, each node's further keys by ID, and a list of node IDs. */}}
 {{- define "raft.file" -}}
 {{- $root := first . -}}
+{{- $keys := index . 1 | default dict -}}
 {{ include "raft.settings" $root }}
 nodes:
 {{- range $id := last . }}
-  - {id: {{ $id }}, addr: "{{ $root.Release.Name }}-{{ $id }}.{{ $root.Release.Name }}{{ include "raft.domain" $root }}:7001"}
+  - {id: {{ $id }}, addr: "{{ $root.Release.Name }}-{{ $id }}.{{ $root.Release.Name }}{{ include "raft.domain" $root }}:7001"
+  {{- range $key, $value := get $keys (toString $id) | default dict }}, {{ $key }}: {{ toJson $value }}{{ end }}}
 {{- end }}
 {{- end }}
 
 {{/* The cluster file with all nodes. */}}
 {{- define "raft.wholeFile" -}}
-{{ include "raft.file" (list . (untilStep 1 (add1 .Values.replicas | int) 1)) }}
+{{ include "raft.file" (list . .Values.nodes (untilStep 1 (add1 .Values.replicas | int) 1)) }}
 {{- end }}
 
 {{/* Non-empty if Helm can query Kubernetes. `helm template` cannot, and its output may be reapplied at any time. */}}

@@ -14,7 +14,7 @@
 {{- $id := $survivor | default 1 }}
 {{- $data := printf "data-%s-%d" $name $id }}
 {{- $hasClaim := lookup "v1" "PersistentVolumeClaim" .Release.Namespace $data }}
-{{- $job := dict "root" . "restartPolicy" "Never" "file" (include "raft.file" (list . (list $id))) "offline" true }}
+{{- $job := dict "root" . "restartPolicy" "Never" "file" (include "raft.file" (list . dict (list $id))) "offline" true }}
 {{- if $survivor }}
 {{- if gt $id (int .Values.replicas) }}
 {{- fail (printf "recover.node is %d, which is greater than `replicas`" $id) }}

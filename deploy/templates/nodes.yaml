@@ -34,6 +34,8 @@ spec:
   template:
     metadata:
       {{- $settings := include "raft.settings" . | fromYaml }}
+      {{- /* A node reads its priority at startup. */}}
+      {{- range $id, $node := .Values.nodes }}{{ with $node.priority }}{{ $_ := set $settings (print "priority-" $id) . }}{{ end }}{{ end }}
       {{- $checksum := omit $settings "access" | toJson | sha256sum | trunc 16 }}
       # A configuration change restarts the pods. Membership and permission changes apply without a restart.
       {{- include "raft.podMetadata" (list . (dict "app" $name) (dict "checksum" $checksum)) | nindent 6 }}

@@ -111,6 +111,19 @@ def scale(release: Release) -> None:
     require(release.pods() == before, "changing the replicas has restarted other pods")
 
 
+def place(release: Release) -> None:
+    def is_placed() -> bool:
+        status = json.loads(release.client("status", "--json"))
+        return [node["role"] for node in status["nodes"]] == ["follower", "leader", "follower", "learner"]
+
+    release.chart("upgrade", "--wait", replicas=4, nodes={"2": {"priority": 10}, "4": {"role": "learner"}})
+    until("n2 leads, and n4 is a learner", is_placed)
+    release.destroy_volumes(f"{release.name}-4")
+    until("n4 has rejoined as a learner", is_placed)
+    release.chart("upgrade", "--wait", replicas=3, nodes={})
+    release.wait_until_healthy()
+
+
 def replace_authority(release: Release) -> None:
     # Most kubelets see only the last version.
     for arguments in (["--new-authority"], [], ["--remove-old-authority"]):
