@@ -25,7 +25,7 @@ enum Plan {
     /// Run the command until the page starts another cluster, and then interrupt it.
     Background(String),
     /// Skip the command, because it builds the binaries or runs this test, or because another test
-    /// runs it for longer.
+    /// runs it.
     Skip,
 }
 
@@ -34,6 +34,9 @@ fn plan(command: &str) -> Plan {
         _ if command.starts_with("cargo ") || command.starts_with("export PATH") => Plan::Skip,
         _ if command.starts_with("python3 ") && !has_python() => Plan::Skip,
         _ if command.contains("--consistency stale") => Plan::Skip,
+        // The test of the installation page runs the single node.
+        "raft-server --dev &" | "kill $!" => Plan::Skip,
+        _ if command.contains("config/mode") => Plan::Skip,
         // The README mentions the demo twice.
         _ if command.starts_with("scripts/local-cluster.sh demo  ") => Plan::Skip,
         "scripts/local-cluster.sh demo" => Plan::Run(format!("{command} --rounds 2")),
@@ -128,7 +131,7 @@ fn follow(page: &str, count: usize) {
 #[test]
 #[ignore = "long: scripts/check runs it"]
 fn readme_commands_work() {
-    follow("README.md", 9);
+    follow("README.md", 13);
 }
 
 #[test]
