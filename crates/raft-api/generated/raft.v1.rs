@@ -4022,7 +4022,7 @@ pub struct PeerNotice {
     pub machine: ::prost::alloc::string::String,
     /// The clock by which this process sets the expiry of its tokens, in milliseconds since the
     /// Unix epoch. 0: unknown.
-    #[prost(uint64, tag = "109")]
+    #[prost(uint64, tag = "110")]
     pub token_clock_ms: u64,
 }
 /// An optional message between members. One field besides `term` is set.

@@ -292,3 +292,25 @@ fn a_vote_in_doubt_is_not_an_ordinary_vote_on_the_wire() {
     let frame = to_frame(vec![message]);
     assert_eq!(frame.messages[0].body, Some(pb::peer_message::Body::VoteReply(reply)));
 }
+
+/// Version 0.1.5 decodes the fields from 101 of a notice as those of a frame. A mismatch would cut
+/// an upgraded node off.
+#[test]
+fn process_fields_of_a_notice_decode_as_those_of_a_frame() {
+    use prost::Message as _;
+    let notice = pb::PeerNotice {
+        cluster: 0,
+        node_id: 0,
+        incarnation: 0,
+        refusal: String::new(),
+        process: 1,
+        level: 2,
+        cluster_id: 3,
+        in_use_at: "a:1".to_owned(),
+        rules: 4,
+        machine: "kv".to_owned(),
+        token_clock_ms: 5,
+    };
+    let frame = pb::PeerFrame::decode(&*notice.encode_to_vec()).unwrap();
+    assert_eq!((frame.process, frame.extensions.len()), (1, 0));
+}
