@@ -131,7 +131,13 @@ fn serve(cluster: &mut Cluster<'_>, duration_us: u64, request: fn() -> Operation
     let until_us = cluster.now_us() + duration_us;
     while cluster.now_us() < until_us {
         let token = cluster.send(cluster.leader, request());
-        match cluster.outcome(token, 2 * COMMIT_US)? {
+        let mut outcome = cluster.outcome(token, 2 * COMMIT_US)?;
+        // The request arrived in the turn that started the transfer. A server retries it.
+        if matches!(outcome, Outcome::Refused(Refused::Transferring { .. })) {
+            let retry = cluster.send(cluster.leader, request());
+            outcome = cluster.outcome(retry, 2 * COMMIT_US)?;
+        }
+        match outcome {
             Outcome::Applied { .. } | Outcome::Read { .. } => (),
             Outcome::Refused(Refused::NotLeader { leader }) => {
                 let retry = cluster.send(leader.unwrap_or(cluster.leader), request());
