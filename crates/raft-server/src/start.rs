@@ -45,6 +45,7 @@ mod data_dir;
 mod disk_threads;
 mod joining;
 mod running;
+mod survivors;
 
 use std::path::PathBuf;
 use std::sync::atomic::Ordering;
@@ -58,14 +59,14 @@ use raft_admin::start::{
     bootstrap, find_node, log_ready, log_waiting, origin, preflight, quarantine,
 };
 use raft_config::{ClusterSpec, NodeConfig};
-use raft_core::NodeId;
-use raft_replica::{Disk, StateMachine};
+use raft_core::{Membership, NodeId};
+use raft_replica::{Disk, Identity, StateMachine};
 use tokio::time::timeout;
 use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
 
 pub use self::builder::ServerBuilder;
-use self::data_dir::{identify, open};
+use self::data_dir::{Origin, identify, open};
 pub(crate) use self::joining::{first_start, query_members};
 use self::running::{FLUSH_TIMEOUT, OpenPorts, OpenedNode, Running};
 pub(crate) use self::running::{panic_error, panic_message};
@@ -182,9 +183,13 @@ async fn run_once<S: StateMachine + Default>(
     let recording = options.record.clone().map(|dir| start_recording(dir, id)).transpose()?;
     let sink = recording.as_ref().map(Recording::sink);
     let disk = reuse_or_create_disk(cached_disk, options, node)?;
+    let is_empty = matches!(Identity::load(&*disk, &node.data_dir), Ok(None));
+    let joins = options.joins || (is_empty && survivors::must_join(config, node, &security).await);
+    let bootstrap = if joins { Membership::default() } else { config.membership() };
     let warning = warn_if_slow(id, STALL_THRESHOLD);
     let is_copy = options.debug_faults.is_none() && origin::is_copy(&node.data_dir);
-    let opened = open::<S>(options, node, &disk, is_copy, sink, clock, &budget)?;
+    let opened =
+        open::<S>(options, node, &disk, Origin { bootstrap, is_copy }, sink, clock, &budget)?;
     drop(warning);
 
     // Determine the node's identity.

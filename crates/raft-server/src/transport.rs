@@ -92,6 +92,8 @@ pub(crate) struct LocalNode {
     pub(crate) identity: Arc<ClusterIdentity>,
     /// The certificates, if the cluster uses TLS.
     pub(crate) security: Security,
+    /// The learners in the cluster file.
+    learners: Arc<[NodeId]>,
     /// The connect timeout, which covers at least three round trips. Timeouts for later steps are
     /// multiples of it.
     connect_timeout: Duration,
@@ -171,6 +173,7 @@ impl LocalNode {
     ) -> Self {
         let cluster_name = config.name.as_str().into();
         let cluster = config.cluster_id();
+        let learners = config.nodes.iter().filter(|node| node.is_learner()).map(|node| node.id);
         Self {
             cluster,
             cluster_name,
@@ -178,6 +181,7 @@ impl LocalNode {
             incarnation,
             identity,
             security,
+            learners: learners.collect(),
             connect_timeout: config.raft.election_timeout.min().max(CONNECT_TIMEOUT_MIN),
             has_duplicate: Arc::default(),
         }

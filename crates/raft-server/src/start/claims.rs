@@ -1,7 +1,7 @@
 //! Split-brain detection: stops a node that lost its data directory and bootstrapped its cluster a
 //! second time.
 //!
-//! Members added to the original cluster keep dialling the node. The node queries such a caller,
+//! Learners and added members of the original cluster keep dialling it. It queries such a caller,
 //! the *claimant*, for its membership. Two unrelated clusters can accidentally share a name, so the
 //! node also compares the members before it exits.
 
@@ -90,7 +90,7 @@ pub(super) async fn exit_when_claimed(
 }
 
 /// Whether the other cluster has a member at `own_address`, was bootstrapped at the same addresses
-/// as this node's cluster, and has added a member since.
+/// as this node's cluster, and has a member that the first election did not wait for.
 fn has_grown_from(
     other: &ClusterMembers,
     initial: &Membership,
@@ -105,7 +105,7 @@ fn has_grown_from(
         .any(|member| member.record().peer == own_address)
         && initial_members.iter().all(|member| member.record().peer == address(NodeId(member.id)));
     other.members.iter().any(|member| member.record().peer == own_address)
-        && !added.is_empty()
+        && !(added.is_empty() && initial.learners.is_empty())
         && (has_flags || has_same_initial_members)
 }
 

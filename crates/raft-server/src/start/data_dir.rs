@@ -24,17 +24,24 @@ const SESSION_TTL_MS: u64 = 60 * 60 * 1000;
 /// The interval between divergence checks in an idle cluster. etcd's flags can only shorten it.
 const CHECK_INTERVAL: Duration = Duration::from_secs(30);
 
+/// Where a data directory comes from.
+pub(super) struct Origin {
+    /// The initial members, if the directory is new. Empty for a node that joins.
+    pub(super) bootstrap: Membership,
+    pub(super) is_copy: bool,
+}
+
 /// Opens the data directory, or creates it, and restores the replica from it.
 pub(super) fn open<S: StateMachine + Default>(
     options: &ServerBuilder,
     node: &NodeConfig,
     disk: &Arc<dyn Disk>,
-    is_copy: bool,
+    Origin { bootstrap, is_copy }: Origin,
     record: Option<RecordSink>,
     clock: Clock,
     budget: &MemoryBudget,
 ) -> Result<Opened<S>, OpenError> {
-    let ServerBuilder { config, joins, command_sink, etcd_flags, .. } = options;
+    let ServerBuilder { config, command_sink, etcd_flags, .. } = options;
     let cluster = config.cluster_id();
     let fresh_incarnation = Incarnation(rand::random());
     let raft = &config.raft;
@@ -58,7 +65,7 @@ pub(super) fn open<S: StateMachine + Default>(
         cluster,
         cluster_name: config.name.clone(),
         id: node.id,
-        bootstrap: if *joins { Membership::default() } else { config.membership() },
+        bootstrap,
         fresh_incarnation,
         core,
         segment_bytes: segment_bytes(config, node),

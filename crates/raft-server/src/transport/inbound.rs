@@ -225,11 +225,11 @@ impl Inbound {
         remote: &Remote,
     ) -> Result<(), PeerStreamError> {
         let from = NodeId(frame.from);
-        // A non-member calling with this cluster's name may indicate that this node has lost its
-        // data: see `start::claims`. Record its address even if the checks below reject it.
+        // A non-member or a learner may have the data that this node has lost: see `start::claims`.
+        // Record its address even if the checks below reject it.
         if let Some(contact) = &frame.contact
             && frame.cluster == self.me.cluster.0
-            && !self.address_book.members().contains(&from)
+            && (self.me.learners.contains(&from) || !self.address_book.members().contains(&from))
         {
             self.me.identity.claimant.send_replace(contact.peer.clone());
         }
