@@ -194,6 +194,25 @@ fn operator_guide_commands_work() {
     assert!(out.trim_end().ends_with("hello"), "{out}");
 }
 
+/// Under load, n3 never has the entry that the leader has just committed.
+#[test]
+#[ignore = "long: scripts/check runs it"]
+fn rolling_restart_proceeds_with_a_distant_voter() {
+    let cluster = Cluster::supervised();
+    let bin = built("raft-server");
+    built("raft-client");
+    let script = [
+        "set -e; trap 'kill $load; chaos-ctl down' EXIT; export RAFT_TIMEOUT=50s",
+        "chaos-ctl up --lab --detach --wait; raft-client transfer-leader 1",
+        "chaos-ctl link 1-3 --delay 100ms",
+        "raft-client bench -z 100s --rate 100 > /dev/null 2>&1 & load=$!",
+        "until [ $(raft-client get --prefix bench/ --count) -gt 0 ]; do sleep 0.1; done",
+        "raft-client health --can-stop 2",
+    ];
+    let out = bash(&cluster, bin.parent().unwrap(), &script.map(str::to_owned));
+    assert!(out.contains("n2 can stop: the other voters form a healthy quorum"), "{out}");
+}
+
 #[test]
 #[ignore = "long: scripts/check runs it"]
 fn monitoring_page_commands_work() {

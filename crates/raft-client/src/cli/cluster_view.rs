@@ -8,7 +8,7 @@ use raft_api::pb::{DiskSpace, LinkError, Role, StatusResponse};
 use raft_sdk::internal::NodeIdentity;
 use raft_sdk::internal::health::{SILENCE_MAX, exclusion};
 use raft_sdk::{Client, Configuration, Fault, Member, MemberRole};
-use tokio::time::Instant;
+use tokio::time::{Instant, sleep};
 
 use super::format::Format;
 use super::print_message;
@@ -19,6 +19,8 @@ pub(super) const POLL_TIMEOUT: Duration = Duration::from_secs(2);
 /// A follower is not healthy if the leader has not heard from it for longer than this. A command
 /// that stops or removes a node needs a stricter limit than `status`.
 const CONTACT_TIMEOUT: Duration = SILENCE_MAX.checked_div(2).unwrap();
+
+const CATCH_UP_POLL_INTERVAL: Duration = Duration::from_millis(20);
 
 /// A reason for waiting is printed once it has persisted this long.
 const REPORT_DELAY: Duration = Duration::from_secs(1);
@@ -122,8 +124,28 @@ impl ClusterView {
                 addrs.filter(|addr| view.nodes.get(*addr).is_none_or(Result::is_ok));
             let addrs_to_query = addrs_to_query.cloned().collect();
             view.query(client, addrs_to_query).await;
+            view.await_followers(client).await;
         }
         view
+    }
+
+    /// Gives the followers a moment to persist what the leader had committed. Under load, a distant
+    /// one is always behind at first.
+    async fn await_followers(&mut self, client: &Client) {
+        let deadline = Instant::now() + CONTACT_TIMEOUT;
+        while let Some(leader) = &self.leader {
+            let is_behind = |node: &NodeResponse| {
+                leader.is_followed_by(node)
+                    && node.status.durable_index < leader.response.status.commit_index
+            };
+            let behind = self.nodes.iter().filter(|(_, node)| node.as_ref().is_ok_and(is_behind));
+            let addrs: BTreeSet<String> = behind.map(|(addr, _)| addr.clone()).collect();
+            if addrs.is_empty() || deadline <= Instant::now() {
+                return;
+            }
+            sleep(CATCH_UP_POLL_INTERVAL).await;
+            self.query(client, addrs).await;
+        }
     }
 
     async fn query(&mut self, client: &Client, addrs: BTreeSet<String>) {
