@@ -39,7 +39,10 @@ impl GetConfig {
             let notes = match outdated_by {
                 Some(node) => stale_membership_note(node),
                 None => {
-                    let members = configuration.members.iter().map(|member| member.id);
+                    let members = configuration
+                        .members
+                        .iter()
+                        .map(|it| (it.id, it.role == MemberRole::Learner));
                     context.target.differences(&members.collect::<Vec<_>>()).concat()
                 }
             };

@@ -79,7 +79,7 @@ const USAGE_LINE: &str = "raft-client set-config <--add|--remove|--promote|--dem
         .args(["add", "remove", "promote", "demote", "file"])
 ))]
 pub(crate) struct SetConfig {
-    /// Add a voter, or a learner with --learner.
+    /// Add a voter, or a learner with --learner or that role in the cluster file.
     ///
     /// ADDR is its peer address, HOST:PORT. The node then serves clients on PORT + 100 and health
     /// checks on PORT + 200. To set all three addresses, use PEER/CLIENT/HTTP. Without ADDR, they
@@ -214,11 +214,15 @@ impl SetConfig {
     }
 
     fn edits(&self, base: &Configuration, target: &ClusterTarget) -> Result<Vec<Edit>, Failure> {
-        let role = if self.learner { MemberRole::Learner } else { MemberRole::Voter };
         let mut edits = Vec::new();
         for new_member in &self.add {
             let id = new_member.id;
             let is_member = base.member(id).is_some();
+            let is_from_file = new_member.addrs.is_none() && !is_member;
+            let file = if is_from_file { target.cluster_file()? } else { target.spec.clone() };
+            let listed = file.as_ref().and_then(|file| file.node(NodeId(id)));
+            let is_learner = self.learner || listed.is_some_and(NodeConfig::is_learner);
+            let role = if is_learner { MemberRole::Learner } else { MemberRole::Voter };
             let NodeAddrs { peer, client, http, .. } = match &new_member.addrs {
                 Some(addrs) => target.complete_addrs(id, addrs),
                 None if is_member => NodeAddrs::default(), // The member keeps its addresses.

@@ -7,10 +7,10 @@ use std::collections::BTreeMap;
 use std::io;
 use std::time::{Duration, SystemTime};
 
-use raft_api::pb::StatusResponse;
+use raft_api::pb::{Role, StatusResponse};
 use raft_console::numbers::micros;
 use raft_console::units::HumanDuration;
-use raft_sdk::internal::NodeStatus;
+use raft_sdk::internal::{NodeStatus, health};
 use serde_json::{Value, json};
 use tokio::time::{Instant, sleep_until};
 
@@ -148,13 +148,21 @@ fn render_notices(survey: &Survey, verdict: &ClusterVerdict) -> String {
     text
 }
 
-/// A line with the leader priorities, if any node has one.
+/// A line with the voters' priorities, if any has one, and a note if the highest does not lead.
 fn priorities(reports: &[&StatusResponse]) -> String {
-    if reports.iter().all(|report| report.priority == 0) {
-        return String::new();
+    let voters: Vec<_> = reports.iter().filter(|report| report.role() != Role::Learner).collect();
+    let highest = voters.iter().max_by_key(|report| report.priority);
+    let Some(highest) = highest.filter(|report| report.priority > 0) else { return String::new() };
+    let items = voters.iter().map(|report| format!("n{} {}", report.node_id, report.priority));
+    let list = format!("priorities: {}\n", items.collect::<Vec<_>>().join(", "));
+    if health::leader(reports).is_none_or(|leader| leader.priority >= highest.priority) {
+        return list;
     }
-    let item = |report: &&StatusResponse| format!("n{} {}", report.node_id, report.priority);
-    format!("priorities: {}\n", reports.iter().map(item).collect::<Vec<_>>().join(", "))
+    format!(
+        "{list}n{} takes over once it has been healthy for 3 s, or for up to 10 min if it has \
+         repeatedly failed or lost leadership\n",
+        highest.node_id
+    )
 }
 
 /// If the nodes belong to several clusters, a line with the random ID and the nodes of each

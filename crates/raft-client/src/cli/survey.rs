@@ -109,7 +109,7 @@ impl Survey {
             ids.entry(member.client_addr.clone()).or_insert(member.id);
         }
         survey::wait_for_dns(client, &addrs, dns_deadline).await;
-        let differences = if is_stale { Vec::new() } else { target.differences(&member_ids) };
+        let differences = if is_stale { Vec::new() } else { target.differences(&roles(&members)) };
 
         // A non-member from the cluster file is only shown if it belongs to another cluster with
         // the same name.
@@ -230,6 +230,11 @@ impl Survey {
     pub(super) fn verdict(&self) -> ClusterVerdict {
         ClusterVerdict::from_survey(self)
     }
+}
+
+/// Each member's ID, and whether it is a learner.
+fn roles(members: &[pb::Member]) -> Vec<(u64, bool)> {
+    members.iter().map(|member| (member.id, member.role() == pb::MemberRole::Learner)).collect()
 }
 
 /// Removes duplicate addresses, and keeps their order.

@@ -4,7 +4,7 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use chaos_files::foreign::ForeignCluster;
-use raft_api::address;
+use raft_api::{NodeId, address};
 use raft_config::discovery::{self, Discovered};
 use raft_config::{ClusterSpec, TlsMode};
 use raft_sdk::internal::Tracer;
@@ -132,7 +132,10 @@ impl ClusterTarget {
     }
 
     /// The differences between the members and the configured nodes, with a line for each.
-    pub(super) fn differences(&self, members: &[u64]) -> Vec<String> {
+    /// Each member has an ID, and says whether it is a learner.
+    pub(super) fn differences(&self, members: &[(u64, bool)]) -> Vec<String> {
+        let roles = self.role_differences(members);
+        let members: Vec<u64> = members.iter().map(|(id, _)| *id).collect();
         let configured: Vec<u64> =
             self.spec.iter().flat_map(|spec| &spec.nodes).map(|node| node.id.0).collect();
         let Some(source) = &self.source else { return Vec::new() };
@@ -146,7 +149,24 @@ impl ClusterTarget {
             removed.map(|id| format!("n{id} is listed in {source} but is not a member\n"));
         removed
             .chain(joined.map(|id| format!("n{id} is a member and is not listed in {source}\n")))
+            .chain(
+                roles.map(|(id, role)| {
+                    format!("n{id} is a {role}, but has another role in {source}\n")
+                }),
+            )
             .collect()
+    }
+
+    /// The members that the file gives another role, with their actual roles.
+    fn role_differences(
+        &self,
+        members: &[(u64, bool)],
+    ) -> impl Iterator<Item = (u64, &'static str)> {
+        members.iter().filter_map(|&(id, is_learner)| {
+            let node = self.spec.as_ref()?.node(NodeId(id))?;
+            let differs = node.role.is_some() && node.is_learner() != is_learner;
+            differs.then_some((id, if is_learner { "learner" } else { "voter" }))
+        })
     }
 
     /// The path of the cluster file for messages, or `FILE` if the nodes come from elsewhere.

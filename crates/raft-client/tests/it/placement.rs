@@ -26,6 +26,8 @@ fn start(keys: &[&str], ids: &[u64], options: &[&str]) -> Joiners {
     write_goal(&joiners, keys);
     for &id in ids {
         joiners.start_with(id, "goal.yaml", options);
+        // The test may replace the file afterwards.
+        joiners.cluster.wait_for_log(id, "ready");
     }
     joiners
 }
@@ -38,8 +40,8 @@ fn status(joiners: &Joiners) -> Value {
 #[tokio::test]
 async fn learner_delays_no_bootstrap_and_survives_repairs() {
     let mut joiners = start(&["role: learner", "", "", ""], &[2, 3, 4], &["--join"]);
-    drop(joiners.waiting("set-config --file goal.yaml --bootstrap", "n1 is not responding").await);
-    until("three voters", async || joiners.voters().await == [2, 3, 4]).await;
+    joiners.succeeds("set-config --file goal.yaml --bootstrap");
+    assert_eq!(joiners.voters().await, [2, 3, 4]);
     joiners.succeeds("-f goal.yaml put key value");
 
     joiners.start_with(1, "goal.yaml", &["--join"]);
@@ -114,4 +116,57 @@ async fn leadership_follows_the_priorities_and_status_shows_them() {
     await_leader(&joiners, 3, 0).await;
     joiners.start_with(2, "goal.yaml", &[]);
     await_leader(&joiners, 2, 1).await;
+}
+
+#[tokio::test]
+async fn empty_voter_does_not_replace_the_data_of_a_learner() {
+    let mut joiners = start(&["", "role: learner"], &[1, 2], &[]);
+    joiners.succeeds("-f goal.yaml put key value");
+    until("the learner to have the key", async || status(&joiners)["nodes"][1]["keys"] == 1).await;
+    joiners.wipe(1);
+    joiners.start_with(1, "goal.yaml", &[]);
+    joiners.cluster.wait_for_log(1, "waiting to join");
+    until("the advice", async || {
+        let status = status(&joiners);
+        assert_ne!(status["nodes"][0]["role"], "leader");
+        status["problems"].to_string().contains("from the data on n2 with `raft-server recover`")
+    })
+    .await;
+}
+
+#[tokio::test]
+async fn add_honours_the_role_in_the_file_and_status_reports_a_different_one() {
+    let mut joiners = start(&[""], &[1], &[]);
+    write_goal(&joiners, &["", "role: learner"]);
+    joiners.start_with(2, "goal.yaml", &["--join"]);
+    joiners.succeeds("-f goal.yaml member add 2 --wait");
+    assert_eq!(joiners.voters().await, [1]);
+    joiners.succeeds("-f goal.yaml member promote 2");
+    let differences = status(&joiners)["unlike_the_file"].to_string();
+    assert!(differences.contains("n2 is a voter, but has another role"), "{differences}");
+}
+
+#[tokio::test]
+async fn voter_that_bootstrapped_without_the_learner_exits_when_it_returns() {
+    let mut joiners = start(&["", "role: learner"], &[1, 2], &[]);
+    joiners.succeeds("-f goal.yaml put key value");
+    until("the learner to have the key", async || status(&joiners)["nodes"][1]["keys"] == 1).await;
+    joiners.kill(&[2]);
+    joiners.wipe(1);
+    joiners.start_with(1, "goal.yaml", &[]);
+    joiners.cluster.wait_for_log(1, "became the leader");
+    joiners.start_with(2, "goal.yaml", &[]);
+    joiners.cluster.wait_for_log(1, "another cluster with the same name has this node as a member");
+}
+
+/// n1 starts as the only member, as it does after a restore.
+#[tokio::test]
+async fn empty_learner_joins_a_cluster_that_does_not_list_it() {
+    let mut joiners = start(&[""], &[1], &[]);
+    joiners.succeeds("-f goal.yaml put key value");
+    write_goal(&joiners, &["", "role: learner"]);
+    joiners.start_with(2, "goal.yaml", &[]);
+    joiners.cluster.wait_for_log(2, "waiting to join");
+    joiners.succeeds(RECONCILE);
+    assert_eq!(status(&joiners)["nodes"][1]["role"], "learner");
 }

@@ -55,7 +55,7 @@ impl MemberHistory {
         for node in listed {
             match members.member(node.id) {
                 Some(member) if self.seen_as_learner.contains(&node.id) => {
-                    goal.push(member.clone())
+                    goal.push(member.clone());
                 }
                 Some(member) => goal.push(member.clone().with_role(node.role)),
                 None if self.was_removed(view, node, now) => (),

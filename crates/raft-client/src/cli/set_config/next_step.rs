@@ -135,7 +135,13 @@ pub(super) fn next_step(view: &ClusterView, goal: &[Member]) -> NextStep {
         }
         return NextStep::Move(first.to_vec());
     }
-    if let Some(ids) = nodes_where(&|_, member, _| member.is_none()) {
+    // A learner can be added before it runs, because nothing waits for it.
+    let can_join = |node: &&Member| {
+        members.member(node.id).is_none()
+            && (node.role == MemberRole::Learner || view.response_from(node).is_ok())
+    };
+    let ids: Vec<u64> = goal.iter().filter(can_join).map(|node| node.id).collect();
+    if !ids.is_empty() {
         return NextStep::AddLearners(ids);
     }
     if let Some(ids) = nodes_where(&|node, member, response| {
@@ -308,9 +314,8 @@ mod tests {
     }
 
     #[test]
-    fn absent_learner_delays_no_removal() {
-        assert_eq!(step_with_learner("HHHdH", 4), NextStep::Remove(vec![5]));
-        assert_matches!(step_with_learner("HHHd", 4), NextStep::Wait(why) if why.contains("n4"));
+    fn absent_learner_delays_nothing() {
+        assert_eq!(step_with_learner("HHHdH", 4), NextStep::AddLearners(vec![4]));
     }
 
     #[test]

@@ -52,7 +52,7 @@ fn advice(first: &ClusterGroup<'_>, other: &ClusterGroup<'_>) -> Option<String> 
     if first.lists_member_of(other) && other.lists_member_of(first) {
         // These used to be one cluster. Only a quorum can bootstrap a new cluster, so the minority
         // holds the older data.
-        let (new, old) = if first.is_majority() { (first, other) } else { (other, first) };
+        let (new, old) = if first.is_majority(other) { (first, other) } else { (other, first) };
         let problem =
             Problem::NewDirectories { new: new.ids(), old: old.ids(), last_index: old.last_index };
         return Some(problem.to_string());
@@ -132,7 +132,12 @@ impl<'a> ClusterGroup<'a> {
         self.members().len() == 1
     }
 
-    fn is_majority(&self) -> bool {
-        self.members().len() < 2 * self.reports.len()
+    /// Whether this group has a majority of the voters that it shares with the other.
+    fn is_majority(&self, other: &ClusterGroup<'_>) -> bool {
+        let learners = |group: &ClusterGroup<'_>| {
+            group.reports.iter().filter(|report| report.role() == Role::Learner).count()
+        };
+        let voters = self.members().len().saturating_sub(learners(self) + learners(other));
+        voters < 2 * (self.reports.len() - learners(self))
     }
 }

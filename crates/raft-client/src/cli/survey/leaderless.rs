@@ -23,6 +23,8 @@ struct Voters {
     replaced: Vec<u64>,
     /// Unresponsive nodes.
     unresponsive: Vec<u64>,
+    /// The learners that have log entries.
+    learners: Vec<u64>,
 }
 
 /// What is missing, and what to do. `None` if all voters respond, or any node reports a leader.
@@ -54,7 +56,8 @@ pub(super) fn explanation(survey: &Survey) -> Option<String> {
         return Some(text);
     }
     let voters = Voters::from_survey(survey)?;
-    (!voters.unresponsive.is_empty()).then(|| voters.describe(&survey.target.file_name()))
+    let needs_advice = !voters.unresponsive.is_empty() || voters.is_data_only_on_learners();
+    needs_advice.then(|| voters.describe(&survey.target.file_name()))
 }
 
 impl Voters {
@@ -83,12 +86,18 @@ impl Voters {
             };
             group.push(id);
         }
+        let with_data = known.iter().filter(|(report, _)| report.last_index > 0);
+        voters.learners = with_data.map(|(report, _)| report.node_id).filter(is_learner).collect();
         Some(voters)
+    }
+
+    fn is_data_only_on_learners(&self) -> bool {
+        self.with_data.is_empty() && self.in_doubt.is_empty() && !self.learners.is_empty()
     }
 
     /// `file` is the name of the cluster file.
     fn describe(&self, file: &str) -> String {
-        let Self { with_data, in_doubt, new, replaced, unresponsive } = self;
+        let Self { with_data, in_doubt, new, replaced, unresponsive, learners } = self;
         let count =
             [with_data, in_doubt, new, replaced, unresponsive].map(Vec::len).iter().sum::<usize>();
         let majority = count / 2 + 1;
@@ -96,6 +105,14 @@ impl Voters {
         if majority <= with_data.len() {
             let data = names(with_data);
             return format!("there is no leader, although {data} are running and form a quorum");
+        }
+        if self.is_data_only_on_learners() {
+            let learners = names(learners);
+            return format!(
+                "there is no leader, and no responding voter has data. Start the voters with their \
+                 data directories. If these are lost, create a new cluster from the data on \
+                 {learners} with `raft-server recover`"
+            );
         }
         if with_data.is_empty() && in_doubt.is_empty() {
             let file = shell_words::quote(file);
@@ -144,6 +161,10 @@ mod tests {
                 Voters { new: vec![1], unresponsive: vec![2, 3], ..Voters::default() },
                 "waits for all its nodes: start n2, n3. If this cluster has never had data, \
                  `raft-client set-config --file 'My Projects/shop.yaml' --bootstrap`",
+            ),
+            (
+                Voters { learners: vec![4], unresponsive: vec![1, 2, 3], ..Voters::default() },
+                "from the data on n4 with `raft-server recover`",
             ),
             (
                 Voters { with_data: vec![1, 2], unresponsive: vec![3], ..Voters::default() },

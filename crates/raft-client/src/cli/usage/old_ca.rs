@@ -51,8 +51,12 @@ impl OldCaUsers {
 
     pub(super) fn text(&self) -> String {
         if self.nodes.is_empty() && self.clients.is_empty() {
-            let scope = if self.complete { "" } else { " on the nodes that responded" };
-            return format!("nobody uses the old CA{scope}\n");
+            let verdict = if self.complete {
+                "nobody uses the old CA"
+            } else {
+                "the nodes that did not respond, or their clients, may still use the old CA"
+            };
+            return format!("{verdict}\n");
         }
         let none = || "-".to_owned();
         let nodes =
