@@ -38,7 +38,10 @@ class Production(Cluster):
         self.run(1, backups)
         self.run(1, "raft-server inspect /var/backups/raft/*.backup")
         self.site.admin.write(section.inline("/etc/prometheus"), section.blocks("yaml")[0])
-        self.on_admin(alerts)
+        restart, list_alerts = alerts.splitlines()
+        self.on_admin(restart)
+        until("Prometheus is ready", lambda: self.on_admin("curl --silent --fail localhost:9090/-/ready || true") != "")
+        self.on_admin(list_alerts)
 
         query = "promtool query instant http://localhost:9090 "
         until("Prometheus scrapes all nodes", lambda: self.on_admin(query + "raft_has_leader").count("=> 1 ") == len(self.nodes))
