@@ -60,7 +60,7 @@ use raft_admin::start::{
 };
 use raft_config::{ClusterSpec, NodeConfig};
 use raft_core::{Membership, NodeId};
-use raft_replica::{Disk, Identity, StateMachine};
+use raft_replica::{Disk, StateMachine};
 use tokio::time::timeout;
 use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
@@ -183,8 +183,7 @@ async fn run_once<S: StateMachine + Default>(
     let recording = options.record.clone().map(|dir| start_recording(dir, id)).transpose()?;
     let sink = recording.as_ref().map(Recording::sink);
     let disk = reuse_or_create_disk(cached_disk, options, node)?;
-    let is_empty = matches!(Identity::load(&*disk, &node.data_dir), Ok(None));
-    let joins = options.joins || (is_empty && survivors::must_join(config, node, &security).await);
+    let joins = options.joins || survivors::must_join(config, node, &*disk, &security).await;
     let bootstrap = if joins { Membership::default() } else { config.membership() };
     let warning = warn_if_slow(id, STALL_THRESHOLD);
     let is_copy = options.debug_faults.is_none() && origin::is_copy(&node.data_dir);

@@ -5,16 +5,23 @@
 
 use raft_api::pb::{ClusterMember, ClusterMembers};
 use raft_config::{ClusterSpec, NodeConfig};
+use raft_replica::{Disk, Identity};
 
 use crate::service::members::fetch_members;
 use crate::transport::security::Security;
 
-/// Whether this empty node must wait to be added, instead of being an initial member.
+/// Whether this node is empty and must wait to be added, instead of being an initial member.
 pub(super) async fn must_join(
     config: &ClusterSpec,
     node: &NodeConfig,
+    disk: &dyn Disk,
     security: &Security,
 ) -> bool {
+    // Opening the directory reports any error.
+    let is_empty = || matches!(Identity::load(disk, &node.data_dir), Ok(None));
+    if !config.nodes.iter().any(NodeConfig::is_learner) || !is_empty() {
+        return false;
+    }
     let others = config.nodes.iter().filter(|other| other.id != node.id);
     let (learners, voters): (Vec<_>, Vec<_>) = others.partition(|other| other.is_learner());
     if node.is_learner() {
