@@ -134,7 +134,7 @@ fn new_cluster(config: &ClusterSpec, member: &NodeConfig) -> NewCluster {
         contact: member.contact().encode(),
         incarnation: Incarnation(rand::random()),
         segment_bytes: crate::start::segment_bytes(config, member),
-        memory_budget: LimitPolicy::new(config, member).resolve(member.id).budget,
+        memory_budget: LimitPolicy::new(config, member).resolve().budget,
     }
 }
 

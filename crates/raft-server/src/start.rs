@@ -210,6 +210,7 @@ async fn run_once<S: StateMachine + Default>(
     }
     let ports = open_ports(options, peers, clients, &limits, &budget)?;
     preflight::warn_about_settings(config, id);
+    budget.warn_about_quota(id);
     log_recovery(id, &opened.report);
 
     // Start the disk threads, and connect the event loop to them and to the network.

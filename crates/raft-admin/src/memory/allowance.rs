@@ -59,10 +59,8 @@ impl LimitPolicy {
     }
 
     /// Returns the limits for the memory that the process may use now.
-    pub fn resolve(&self, node: NodeId) -> ResolvedLimits {
-        let limits = self.apply(SystemMemory::read_or_host_total(), self.disk.measure());
-        limits.warn_about_quota(node);
-        limits
+    pub fn resolve(&self) -> ResolvedLimits {
+        self.apply(SystemMemory::read_or_host_total(), self.disk.measure())
     }
 
     pub fn apply(&self, available: SystemMemory, disk: DiskShare) -> ResolvedLimits {

@@ -24,7 +24,7 @@ impl SystemMemory {
 
     /// Like [`SystemMemory::read`], but ignores unreadable limits, falling back to the host's total
     /// memory. Used when there is no earlier reading to keep.
-    pub(super) fn read_or_host_total() -> Self {
+    pub fn read_or_host_total() -> Self {
         let root = Path::new("/");
         Self {
             machine: machine_memory(root).unwrap_or_else(|_| host_memory()),

@@ -159,7 +159,8 @@ pub(crate) fn restore(
 
 /// An importer with the member's limits. A revision bump would discard the history.
 pub(crate) fn importer_for(config: &ClusterSpec, member: &NodeConfig, bump: i64) -> Importer {
-    let ResolvedLimits { budget, quota, .. } = LimitPolicy::new(config, member).resolve(member.id);
+    let limits @ ResolvedLimits { budget, quota, .. } = LimitPolicy::new(config, member).resolve();
+    limits.warn_about_quota(member.id);
     let history_max = config.storage.history_bytes.min(budget / HISTORY_DIVISOR);
     let scope = if bump == 0 { Scope::History(history_max) } else { Scope::Current };
     importer(quota.min(budget), scope)

@@ -88,7 +88,7 @@ impl MemoryBudget {
     /// use.
     pub(crate) fn from_config(config: &ClusterSpec, node: &NodeConfig) -> Self {
         let rule = LimitPolicy::new(config, node);
-        let allowance = rule.resolve(node.id);
+        let allowance = rule.resolve();
         let budget = Self { rule, ..Self::default() };
         budget.set_allowance(allowance);
         budget
@@ -98,6 +98,11 @@ impl MemoryBudget {
     /// memory held by a custom state machine or an embedding application.
     pub(crate) fn with_owns_process(self, owns_process: bool) -> Self {
         Self { owns_process, ..self }
+    }
+
+    /// Logs a warning if the quota does not fit in memory or on the disk.
+    pub(crate) fn warn_about_quota(&self, node: NodeId) {
+        self.rule.apply(SystemMemory::read_or_host_total(), self.disk()).warn_about_quota(node);
     }
 
     /// Tracks changes to the process's memory limit and to the disk space. Never returns.

@@ -6,6 +6,15 @@ use raft_api::pb::cluster_rpc_client::ClusterRpcClient;
 use raft_kv::Command;
 use test_support::{Cluster, connect};
 
+#[tokio::test]
+async fn a_node_warns_that_its_quota_does_not_fit() {
+    let mut cluster = Cluster::with(1, "  quota: 1000000GiB\n");
+    cluster.start(1);
+    assert_eq!(cluster.leader().await, 1);
+    let log = cluster.log(1);
+    assert!(log.contains("using a lower quota") && log.contains("wanted=1000000GiB"), "{log}");
+}
+
 /// Over the quota, the leader rejects writes with a reason, but accepts deletions. Afterwards, it
 /// accepts writes again. `GetMemory` reports the limits and the data size.
 #[tokio::test]

@@ -290,7 +290,8 @@ async fn start_torn_log() {
 
 #[test]
 fn start_data_dir_unwritable() {
-    let cluster = Cluster::new(1);
+    // This quota fits on no machine, but a node that fails to start prints only its error.
+    let cluster = Cluster::with(1, "  quota: 1000000GiB\n");
     let parent = cluster.data_dir(1).parent().unwrap().to_owned();
     std::fs::create_dir(&parent).unwrap();
     if nix::unistd::geteuid().is_root() {
