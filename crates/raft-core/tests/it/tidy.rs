@@ -121,6 +121,17 @@ fn each_program_alone_gets_the_features_of_the_whole_build() {
     }
 }
 
+/// `scripts/build-dist` is too slow for a test, so this checks only the features that it selects.
+#[test]
+fn the_packaged_binaries_have_no_fault_injection() {
+    let script = std::fs::read_to_string(root().join("scripts/build-dist")).expect("readable");
+    let selection = script.lines().find(|line| line.contains("--features")).expect("features");
+    let arguments: Vec<_> = selection.split_whitespace().chain(["--edges=normal"]).collect();
+    let packages = tree(&arguments);
+    assert!(packages.iter().any(|package| package.starts_with("raft-server ")), "{packages:#?}");
+    assert_eq!(packages.iter().find(|package| package.contains("fault-injection")), None);
+}
+
 /// An application that needs only the client library compiles little else, and no C without TLS.
 #[test]
 fn the_client_library_stands_alone() {
