@@ -65,7 +65,7 @@ parts, for --only:
     sustained         throughput, tail latency, memory and disk writes of three members across several snapshots
     sustained-native  the same with the native API and a cluster file, without etcd
 
-  scripts/bench-vs-etcd.sh                           all parts except stale, mixed and long: about 75 minutes
+  scripts/bench-vs-etcd.sh                           all parts except stale, mixed and long: about 90 minutes
   scripts/bench-vs-etcd.sh --only writes -c "1 10"   one minute
   scripts/bench-vs-etcd.sh --only reads -c 100 --separate 100   one connection against 100: one minute
   scripts/bench-vs-etcd.sh --only "distance join" --rounds 5   ten minutes
