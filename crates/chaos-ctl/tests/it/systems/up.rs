@@ -4,7 +4,7 @@ use std::fs;
 use std::process::Command;
 
 use serde_json::Value;
-use test_support::{built, text, wait_for, works};
+use test_support::{Permit, built, text, wait_for, works};
 
 use super::{CHAOS_CTL, Lab, assert_output};
 
@@ -155,6 +155,7 @@ fn the_grpc_template_benchmarks_a_failover() {
 
     let up = Up::start(&lab, &["mine.yaml"]);
     let before = up.status()["leader"].clone();
+    let _permit = Permit::load();
     let args = ["bench", "-c", "3", "--until-faults", "1", "--json"];
     let mut bench = lab.command(built("raft-client").to_str().unwrap(), &args);
     let log = fs::File::create(lab.cluster.path("bench.log")).unwrap();
@@ -171,7 +172,11 @@ fn the_grpc_template_benchmarks_a_failover() {
     );
     assert_eq!(failover["leader_after"], up.status()["leader"]);
     assert!(failover["outage_us"].as_u64().unwrap() >= 400_000, "{failover:#}");
-    let phases = report["phases"].to_string();
-    assert_output(&phases, &["healthy", "failover", "node_down"], &["outage"]);
+    // A busy machine can stall the servers at any time, which adds the phase `outage`.
+    let phases = report["phases"].as_array().unwrap();
+    let phases: Vec<_> = phases.iter().filter(|row| row["phase"] != "outage").collect();
+    let names: Vec<_> = phases.iter().map(|row| &row["phase"]).collect();
+    assert_eq!(names, ["healthy", "failover", "node_down"]);
+    assert_eq!(phases[1]["duration_us"], failover["outage_us"], "{report:#}");
     assert_output(&report["warnings"].to_string(), &["lost writes were not checked"], &[]);
 }

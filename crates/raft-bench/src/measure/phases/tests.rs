@@ -192,6 +192,30 @@ fn whole_run_decides_whether_a_wait_is_an_outage() {
     assert_eq!(rows_with(200), [(Phase::NodeDown, 2200, 11, 200)]);
 }
 
+/// Only the supervisor reveals the new leader, and only after the wait has ended.
+#[test]
+fn late_failover_is_separate_from_an_earlier_outage() {
+    let mut run = Script::new();
+    run.health(Health::Healthy);
+    run.recorder.set_leader(LeaderTerm { leader: 1, term: 1 }, Duration::ZERO);
+    run.write(10, 1);
+    run.write(1, 110);
+    run.write(10, 1);
+    run.health(Health::NodeDown);
+    run.write(1, 560);
+    run.write(5, 1);
+    run.recorder.set_leader(LeaderTerm { leader: 2, term: 2 }, MS(130));
+    run.write(5, 1);
+
+    let expected = [
+        (Phase::Healthy, 20, 20, 1),
+        (Phase::Failover, 560, 1, 560),
+        (Phase::Outage, 110, 1, 110),
+        (Phase::NodeDown, 10, 10, 1),
+    ];
+    assert_eq!(rows(&run.finish()), expected);
+}
+
 /// The restarted nodes elect a leader in a new term, so the wait ends like a failover.
 #[test]
 fn wait_without_a_quorum_is_not_a_failover() {
