@@ -220,6 +220,7 @@ fn errors_about_nodes_are_reported_with_their_position() {
         ("version: 1", (1, 1), "at least one node", "nodes: ["),
         ("nodes: []", (1, 8), "at least one node", ""),
         ("nodes: [{id: 1, role: learner}]", (1, 23), "at least one voter", ""),
+        ("nodes: [{id: 1, role: [voter]}]", (1, 23), "a list, expected a single value", ""),
         ("nodes: [id: 0]", (1, 13), "0 is not a valid node ID", "IDs start at 1"),
         ("nodes:\n- id: 1\n- id: 2\n- id: 1", (4, 7), "node 1 is already defined on line 2", ""),
         ("nodes: [{id: 1, addr: 'a:1', peer: 'a:1'}]", (1, 36), "which are synonyms", ""),

@@ -125,7 +125,7 @@ fn nearest<'a>(unknown: &str, known: &[&'a str]) -> Option<&'a str> {
 }
 
 /// serde's names for types, and the names that this module uses.
-const TYPE_NAMES: [(&str, &str); 8] = [
+const TYPE_NAMES: [(&str, &str); 9] = [
     ("f32", "a number"),
     ("f64", "a number"),
     ("a string", "text"),
@@ -134,6 +134,8 @@ const TYPE_NAMES: [(&str, &str); 8] = [
     ("a sequence", "a list"),
     ("a map", "a mapping"),
     ("unit", "nothing"),
+    // An enum. A variant with data would need a tag, but users write only the variants' names.
+    ("a YAML tag starting with '!'", "a single value"),
 ];
 
 /// serde's names for integer types, and their bounds.
