@@ -93,7 +93,8 @@ pub(super) struct Node {
     /// A unique name for the node, shown in etcd's member list. Default: `n` followed by the ID.
     pub(super) name: Option<String>,
     /// `voter`, or `learner` for a read replica. The role takes effect in a new cluster, and with
-    /// `set-config --file`. Default: the member's current role, or `voter` for a new node.
+    /// `set-config --file` or `--add`. Default: the member's current role, or `voter` for a new
+    /// node.
     pub(super) role: Option<NodeRole>,
     /// Leadership moves to the healthy voter with the highest priority. A node reads its own when
     /// it starts. Default: 0.
