@@ -103,7 +103,7 @@ spec:
       containers:
         - name: members
           command: ["raft-client","set-config","--file","/etc/raft/cluster.yaml","--watch"]
-          image: raft:0.2.0
+          image: raft:0.3.0
           terminationMessagePolicy: FallbackToLogsOnError
           securityContext:
             allowPrivilegeEscalation: false
@@ -170,7 +170,7 @@ spec:
       containers:
         - name: raft
           args: [--join, --log-format, json]
-          image: raft:0.2.0
+          image: raft:0.3.0
           terminationMessagePolicy: FallbackToLogsOnError
           securityContext:
             allowPrivilegeEscalation: false
@@ -247,7 +247,7 @@ spec:
       containers:
         - name: found
           command: ["raft-client","set-config","--file","/etc/raft/cluster.yaml","--bootstrap","--timeout","24h"]
-          image: raft:0.2.0
+          image: raft:0.3.0
           terminationMessagePolicy: FallbackToLogsOnError
           securityContext:
             allowPrivilegeEscalation: false

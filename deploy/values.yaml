@@ -1,5 +1,5 @@
 # See docs/guides/helm.md. The cluster and its Kubernetes objects are named after the release.
-image: raft:0.2.0
+image: raft:0.3.0
 imagePullSecrets: []
 
 # The number of nodes, from 1 to 9.

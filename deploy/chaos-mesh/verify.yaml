@@ -29,7 +29,7 @@ spec:
       containers:
         - name: verify
           command: ["raft-client","bench","--verify","--no-files","--duration","10m","--rate","100"]
-          image: raft:0.2.0
+          image: raft:0.3.0
           terminationMessagePolicy: FallbackToLogsOnError
           securityContext:
             allowPrivilegeEscalation: false

@@ -20,7 +20,7 @@ pub fn name() -> &'static str {
     CUSTOM_BINARY.get().map_or(OWN_NAME, |(name, _)| name)
 }
 
-/// A custom binary's version includes the server's: `0.3.0 (raft-server 0.2.0)`.
+/// A custom binary's version includes the server's: `1.4.0 (raft-server 0.3.0)`.
 pub fn version() -> &'static str {
     CUSTOM_BINARY.get().map_or(OWN_VERSION, |(_, version)| version)
 }

@@ -21,7 +21,7 @@ use crate::program;
 ///
 /// The binary inherits the command line, allocator and open-file limit of `raft-server`, and takes
 /// its name and version from its own `Cargo.toml`. `bank --version` prints
-/// `bank 0.3.0 (raft-server 0.2.0)`. Each node reports this version in its status and in the
+/// `bank 1.4.0 (raft-server 0.3.0)`. Each node reports this version in its status and in the
 /// `raft_build_info` metric.
 ///
 /// The macro declares the global allocator. To use a custom allocator or `main`, call the
