@@ -369,7 +369,7 @@ impl Client {
                     (ticket, None)
                 }
             };
-            retry.maybe_applied |= ticket.may_be_retry();
+            retry.unresolved_attempts += usize::from(ticket.may_be_retry());
             let request = LeaderRequest::Propose { command, ticket: &ticket };
             match self.resume_on_leader(attempt, request, retry).await {
                 Ok(Reply { result, receipt, .. }) => return Ok(Applied { result, receipt }),

@@ -182,8 +182,18 @@ impl std::error::Error for Unknown {}
 
 impl fmt::Display for Unknown {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let detail = if self.session_lost { "the session was lost" } else { "timed out" };
         let Self { after, reasons, .. } = self;
+        let detail = if self.session_lost {
+            "the session was lost"
+        } else if reasons
+            .by_addr
+            .values()
+            .any(|fault| fault.kind.is_answer() && !fault.kind.is_retryable())
+        {
+            "a retry was rejected"
+        } else {
+            "timed out"
+        };
         // Zero means that a response arrived but could not be decoded.
         if after.is_zero() {
             return write!(f, "the write may or may not have been applied: {}", reasons.details());
@@ -421,6 +431,19 @@ impl FaultKind {
                 | Self::ConnectionClosed
                 | Self::ConnectionLost
                 | Self::TimedOut
+        )
+    }
+
+    /// Whether another attempt at the same request can succeed.
+    pub(crate) fn is_retryable(self) -> bool {
+        !matches!(
+            self,
+            Self::TooLarge
+                | Self::Invalid
+                | Self::Rejected
+                | Self::OtherService
+                | Self::SessionStale
+                | Self::SessionUnknown
         )
     }
 

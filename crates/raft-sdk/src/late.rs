@@ -3,7 +3,7 @@
 //! A WAN link or a slow disk delays every attempt equally. If each attempt cancelled the previous
 //! one, none would ever succeed.
 
-use std::future::poll_fn;
+use std::future::{pending, poll_fn};
 use std::task::Poll;
 
 use futures_util::future::BoxFuture;
@@ -22,35 +22,57 @@ pub(crate) type PendingResponse<'a> = BoxFuture<'a, Result<Reply, AttemptError>>
 const OVERDUE_MAX: usize = 8;
 
 /// An operation's timed-out attempts, each tagged with its target `T`.
-pub(crate) struct OverdueAttempts<'a, T>(Vec<(T, PendingResponse<'a>)>);
+pub(crate) struct OverdueAttempts<'a, T> {
+    in_flight: Vec<(T, PendingResponse<'a>)>,
+    /// The attempts that have since failed without any effect.
+    rejected: Vec<(T, Fault)>,
+}
 
 impl<'a, T> OverdueAttempts<'a, T> {
     pub(crate) fn new() -> Self {
-        Self(Vec::new())
+        Self { in_flight: Vec::new(), rejected: Vec::new() }
     }
 
     pub(crate) fn push(&mut self, target: T, response: PendingResponse<'a>) {
-        if self.0.len() < OVERDUE_MAX {
-            self.0.push((target, response));
+        if self.in_flight.len() < OVERDUE_MAX {
+            self.in_flight.push((target, response));
         }
     }
 
-    /// Waits for an attempt that succeeds. A late failure changes nothing: the operation has
-    /// already counted the attempt as one with an unknown outcome.
+    pub(crate) fn in_flight(&self) -> usize {
+        self.in_flight.len()
+    }
+
+    /// Returns the attempts that have failed without any effect since the last call.
+    pub(crate) fn take_rejected(&mut self) -> Vec<(T, Fault)> {
+        std::mem::take(&mut self.rejected)
+    }
+
+    /// Waits for an attempt that succeeds.
     pub(crate) async fn success(&mut self) -> (T, Reply) {
+        match self.settle().await {
+            Some(success) => success,
+            None => pending().await,
+        }
+    }
+
+    /// Waits until an attempt succeeds, or all have failed.
+    pub(crate) async fn settle(&mut self) -> Option<(T, Reply)> {
         poll_fn(|context| {
             let mut position = 0;
-            while let Some((_, response)) = self.0.get_mut(position) {
-                match response.as_mut().poll(context) {
-                    Poll::Ready(Ok(reply)) => {
-                        let (target, _) = self.0.remove(position);
-                        return Poll::Ready((target, reply));
-                    }
-                    Poll::Ready(Err(_)) => drop(self.0.remove(position)),
-                    Poll::Pending => position += 1,
+            while let Some((_, response)) = self.in_flight.get_mut(position) {
+                let Poll::Ready(response) = response.as_mut().poll(context) else {
+                    position += 1;
+                    continue;
+                };
+                let (target, _) = self.in_flight.remove(position);
+                match response {
+                    Ok(reply) => return Poll::Ready(Some((target, reply))),
+                    Err(error) if error.fault.kind.may_have_happened() => (),
+                    Err(error) => self.rejected.push((target, error.fault)),
                 }
             }
-            Poll::Pending
+            if self.in_flight.is_empty() { Poll::Ready(None) } else { Poll::Pending }
         })
         .await
     }

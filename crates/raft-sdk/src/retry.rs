@@ -26,8 +26,8 @@ pub(crate) struct RetryState {
     pub(crate) timeouts: u32,
     /// Whether the client followed the leader hint in the last rejection.
     pub(crate) has_followed_hint: bool,
-    /// Whether an attempt may have taken effect.
-    pub(crate) maybe_applied: bool,
+    /// How many attempts at a write may have taken effect.
+    pub(crate) unresolved_attempts: usize,
     pub(crate) is_write_in_flight: bool,
     pub(crate) reasons: Reasons,
     pub(crate) backoff: Backoff,
@@ -53,12 +53,16 @@ impl RetryState {
             attempts: 0,
             timeouts: 0,
             has_followed_hint: false,
-            maybe_applied: false,
+            unresolved_attempts: 0,
             is_write_in_flight: false,
             reasons: Reasons::default(),
             backoff: Backoff::new(options),
             tracer: options.tracer.clone(),
         }
+    }
+
+    pub(crate) fn maybe_applied(&self) -> bool {
+        self.unresolved_attempts > 0
     }
 
     pub(crate) fn remaining(&self) -> Duration {
@@ -114,20 +118,22 @@ impl RetryState {
 
     /// The operation's error, if this kind of fault is not retryable.
     pub(crate) fn final_error(&mut self, kind: FaultKind) -> Option<ClientError> {
-        Some(match kind {
+        (!kind.is_retryable()).then(|| self.fail_with_rejection(kind))
+    }
+
+    /// Gives up on the operation after a fault that is not retryable.
+    pub(crate) fn fail_with_rejection(&mut self, kind: FaultKind) -> ClientError {
+        match kind {
             FaultKind::TooLarge => self.fail(FailedKind::TooLarge),
             FaultKind::Invalid => self.fail(FailedKind::Invalid),
-            FaultKind::Rejected | FaultKind::OtherService | FaultKind::SessionStale => {
-                self.fail(FailedKind::Rejected)
-            }
             // An earlier attempt may have been applied, and the session that would show it is gone.
             FaultKind::SessionUnknown => {
                 let reasons = std::mem::take(&mut self.reasons);
                 let after = self.elapsed();
                 ClientError::Unknown(Unknown { after, session_lost: true, reasons })
             }
-            _ => return None,
-        })
+            _ => self.fail(FailedKind::Rejected),
+        }
     }
 
     /// Gives up on the operation. The outcome is unknown if an attempt may have taken effect, and
@@ -135,7 +141,7 @@ impl RetryState {
     pub(crate) fn fail(&mut self, kind: FailedKind) -> ClientError {
         let reasons = std::mem::take(&mut self.reasons);
         let after = self.elapsed();
-        if self.maybe_applied {
+        if self.maybe_applied() {
             return ClientError::Unknown(Unknown { after, session_lost: false, reasons });
         }
 
@@ -154,7 +160,7 @@ impl RetryState {
 
     /// Ends the operation early, because the caller gave up.
     pub(crate) fn abandon(&mut self) -> ClientError {
-        self.maybe_applied |= self.is_write_in_flight;
+        self.unresolved_attempts += usize::from(self.is_write_in_flight);
         self.fail(FailedKind::Unserved)
     }
 

@@ -5,13 +5,19 @@ use std::time::Duration;
 use raft_api::pb::Refusal;
 use raft_sdk::internal::commands::{self, CasOutcome};
 use raft_sdk::{Client, ClientError, FailedKind, FaultKind, Found, Options};
+use test_support::{SHORT_TIMEOUT, TIME_LIMIT};
 
 use crate::fake::{Act, Fakes};
 
-/// Creates a client that has made its first write, with sequence number 1.
+/// Creates a client that has made its first write, with sequence number 1. It never times out.
 async fn warm(fakes: &Fakes) -> Client {
+    warm_with_attempt_timeout(fakes, TIME_LIMIT).await
+}
+
+async fn warm_with_attempt_timeout(fakes: &Fakes, attempt_timeout: Duration) -> Client {
     let client = Client::new(Options {
-        attempt_timeout: Duration::from_millis(300),
+        attempt_timeout,
+        operation_timeout: TIME_LIMIT,
         ..Options::new([fakes.addr(1)])
     });
     put(&client).await.unwrap();
@@ -104,13 +110,58 @@ async fn permanent_rejections_are_not_retried() {
     }
 }
 
+/// Creates a client whose next write gets its first response only after it has been retried.
+async fn warm_before_late_response(fakes: &Fakes) -> Client {
+    let client = warm_with_attempt_timeout(fakes, Duration::from_millis(300)).await;
+    fakes.world().responds_after_retry = true;
+    client
+}
+
+/// An attempt that has timed out had no effect if the node rejects it after all.
+#[tokio::test]
+async fn write_fails_if_every_attempt_is_rejected_however_late() {
+    for first in [Refusal::TooLarge, Refusal::Overloaded] {
+        let fakes = Fakes::start(1);
+        let client = warm_before_late_response(&fakes).await;
+        fakes.script(1, [Act::Refuse(first)]);
+        fakes.script(1, [Act::Refuse(Refusal::TooLarge); 10]);
+        let error = put(&client).await.unwrap_err();
+        let ClientError::Failed(failed) = error else { panic!("{first:?}: {error}") };
+        assert_eq!(failed.kind, FailedKind::TooLarge);
+    }
+}
+
+/// A retry can reach a node with a lower limit, so its rejection says nothing about the first
+/// attempt.
+#[tokio::test]
+async fn late_success_outranks_the_rejection_of_its_retry() {
+    let fakes = Fakes::start(1);
+    let client = warm_before_late_response(&fakes).await;
+    fakes.script(1, [Act::Apply]);
+    fakes.script(1, [Act::Refuse(Refusal::TooLarge); 10]);
+    put(&client).await.unwrap();
+}
+
+#[tokio::test]
+async fn rejected_retry_leaves_an_unanswered_attempt_unknown() {
+    for first in [Act::ApplyAndHang, Act::ApplyInDoubt] {
+        let fakes = Fakes::start(1);
+        let client = warm_before_late_response(&fakes).await;
+        fakes.script(1, [first]);
+        fakes.script(1, [Act::Refuse(Refusal::TooLarge); 10]);
+        let command = raft_kv::Command::Delete { key: "k".into() }.encode();
+        let error = client.propose_within(command, SHORT_TIMEOUT).await.unwrap_err();
+        assert!(matches!(error, ClientError::Unknown(_)), "{first:?}: {error}");
+    }
+}
+
 /// The node applied the write, but could not acknowledge it. The retry has the same sequence
 /// number, so it is deduplicated.
 #[tokio::test]
 async fn retry_after_an_unknown_outcome_applies_once() {
     for act in [Act::ApplyInDoubt, Act::ApplyAndHang] {
         let fakes = Fakes::start(1);
-        let client = warm(&fakes).await;
+        let client = warm_with_attempt_timeout(&fakes, SHORT_TIMEOUT).await;
         fakes.script(1, [act]);
         let receipt = put(&client).await.unwrap().receipt;
         assert_eq!((receipt.attempts, receipt.duplicate), (2, true), "{act:?}");

@@ -47,7 +47,7 @@ impl Client {
         let connection =
             leader.link.fast_path_connection(command.len(), leader.node).ok_or(None)?;
         let ticket = self.shared.session.try_ticket().ok_or(None)?;
-        retry.maybe_applied |= ticket.may_be_retry();
+        retry.unresolved_attempts += usize::from(ticket.may_be_retry());
         retry.is_write_in_flight = true;
 
         let message = propose_request(command, &ticket);
@@ -59,7 +59,7 @@ impl Client {
                     let response = streamed_reply(&leader.link, &connection, response);
                     if response.is_ok() {
                         let request = LeaderRequest::Propose { command, ticket: &ticket };
-                        self.notify(&leader.link, request, started_at, &response);
+                        self.notify(&leader.link, request, started_at, response.as_ref());
                     }
                     match response {
                         Ok(reply) => {
@@ -123,7 +123,7 @@ impl Client {
             }
             Err(_) => return Err(None),
         };
-        self.notify(&leader.link, request, started_at, &response);
+        self.notify(&leader.link, request, started_at, response.as_ref());
         retry.attempts = 1;
         response.map(|reply| self.on_reply(reply, &leader, retry)).or(Err(None))
     }

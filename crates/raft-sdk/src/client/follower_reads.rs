@@ -110,7 +110,7 @@ impl Client {
                     Err(Fault::new(FaultKind::TimedOut, "").into())
                 });
 
-                self.notify(&link, request, started_at, &response);
+                self.notify(&link, request, started_at, response.as_ref());
                 match response {
                     Ok(mut reply) => {
                         reply.receipt.attempts = retry.attempts;

@@ -2,7 +2,8 @@
 //!
 //! While an attempt is pending, the client searches for a leader with a higher term, and abandons
 //! the attempt if it finds one. An attempt that merely times out stays in flight alongside later
-//! ones, and a late success still completes the operation.
+//! ones. A late success still completes the operation, and a late rejection shows that the attempt
+//! had no effect.
 //! The exception is a [single-flight](crate::single_flight) query, which is never abandoned.
 
 use std::ops::Range;
@@ -40,6 +41,9 @@ struct AttemptOutcome<'a> {
     /// The response that may still arrive.
     overdue: Option<PendingResponse<'a>>,
 }
+
+/// The timed-out attempts, with their leaders, start times and deadlines.
+type Overdue<'a> = OverdueAttempts<'a, (Leader, Instant, Instant)>;
 
 impl Client {
     /// Returns the cached leader, or searches for one.
@@ -144,21 +148,58 @@ impl Client {
             let AttemptOutcome { leader, started_at, deadline, response, overdue: pending } =
                 attempt;
             retry.is_write_in_flight = false;
-            self.notify(&leader.link, request, started_at, &response);
-            let must_back_off = match response {
+            self.notify(&leader.link, request, started_at, response.as_ref());
+            let error = match response {
                 Ok(reply) => return Ok(self.on_reply(reply, &leader, retry)),
-                Err(error) => {
-                    self.on_failed_attempt(request, &leader, started_at..deadline, error, retry)?
-                }
+                Err(error) => error,
             };
-            failed_addr = must_back_off.then(|| Arc::clone(leader.link.addr()));
+            self.record_failure(request, &leader, started_at..deadline, &error.fault, retry);
             if let Some(pending) = pending {
                 if matches!(request, LeaderRequest::Propose { .. }) {
                     leader.link.replace_streams(started_at);
                 }
-                overdue.push((leader, started_at, deadline), pending);
+                overdue.push((leader.clone(), started_at, deadline), pending);
             }
+
+            let late_rejection = record_late_rejections(&mut overdue, request, retry);
+            if !error.fault.kind.is_retryable() {
+                let rejection = (leader, error.fault);
+                return Box::pin(self.conclude(rejection, overdue, request, retry)).await;
+            }
+            // If the response to an attempt was lost, only a retry can reveal the outcome.
+            if let Some(rejection) = late_rejection
+                && retry.unresolved_attempts == overdue.in_flight()
+            {
+                return Box::pin(self.conclude(rejection, overdue, request, retry)).await;
+            }
+            let must_back_off = self.prepare_retry(&leader, error, retry)?;
+            failed_addr = must_back_off.then(|| Arc::clone(leader.link.addr()));
         }
+    }
+
+    /// Ends an operation after a rejection that is not retryable. A write first waits for its other
+    /// attempts, because it has failed only if none of them takes effect.
+    async fn conclude(
+        &self,
+        (rejected_by, fault): (Leader, Fault),
+        mut overdue: Overdue<'_>,
+        request: LeaderRequest<'_>,
+        retry: &mut RetryState,
+    ) -> Result<Reply, RequestError> {
+        if request.is_write()
+            && let Ok(Some(((leader, started_at, _), reply))) =
+                timeout_at(retry.deadline, overdue.settle()).await
+        {
+            self.notify(&leader.link, request, started_at, Ok(&reply));
+            return Ok(self.on_reply(reply, &leader, retry));
+        }
+        record_late_rejections(&mut overdue, request, retry);
+        let kind = fault.kind;
+        retry.reasons.add(rejected_by.link.addr(), fault);
+        if kind == FaultKind::SessionUnknown && !retry.maybe_applied() {
+            return Err(RequestError::SessionExpired);
+        }
+        Err(RequestError::Final(retry.fail_with_rejection(kind)))
     }
 
     /// Finds the leader and makes an attempt, or continues the first attempt.
@@ -187,7 +228,8 @@ impl Client {
         // attempt's deadline makes that rejection arrive in time, so a write is reported as failed
         // rather than unknown. After a timeout, the relay may use the rest of the operation's time
         // instead, unless the request is a write that is still known not to have been applied.
-        let use_full_deadline = retry.timeouts > 0 && (retry.maybe_applied || !request.is_write());
+        let use_full_deadline =
+            retry.timeouts > 0 && (retry.maybe_applied() || !request.is_write());
         let relay_deadline = if use_full_deadline { retry.deadline } else { deadline };
         let target = Target { leader: leader.node, relay_deadline };
         let mut pending: PendingResponse<'a> = match sent {
@@ -210,20 +252,19 @@ impl Client {
         Ok(AttemptOutcome { leader, started_at, deadline, response, overdue })
     }
 
-    /// Records a failed attempt. `time` runs from the attempt's start to its deadline. Returns
-    /// whether to back off before retrying, or the operation's final error.
-    fn on_failed_attempt(
+    /// Records a failed attempt. `time` runs from the attempt's start to its deadline.
+    fn record_failure(
         &self,
         request: LeaderRequest<'_>,
         leader: &Leader,
         time: Range<Instant>,
-        error: AttemptError,
+        fault: &Fault,
         retry: &mut RetryState,
-    ) -> Result<bool, RequestError> {
-        let kind = error.fault.kind;
+    ) {
+        let kind = fault.kind;
         self.shared.tally.fault(kind);
         if request.is_write() && kind.may_have_happened() {
-            retry.maybe_applied = true;
+            retry.unresolved_attempts += 1;
         }
         // A relay gives up shortly before the attempt's deadline, so treat a slow rejection as a
         // timeout.
@@ -233,22 +274,25 @@ impl Client {
             retry.timeouts += 1;
         }
         // A relayed attempt cut short by the deadline reveals nothing new about the leader.
-        if is_relayed && !retry.maybe_applied {
-            retry.record_reason(leader.link.addr(), error.fault.clone());
+        if is_relayed && !retry.maybe_applied() {
+            retry.record_reason(leader.link.addr(), fault.clone());
         } else {
-            retry.reasons.add(leader.link.addr(), error.fault.clone());
+            retry.reasons.add(leader.link.addr(), fault.clone());
         }
         if !kind.is_answer() {
             leader.link.avoid();
         }
+    }
 
-        if kind == FaultKind::SessionUnknown && !retry.maybe_applied {
-            return Err(RequestError::SessionExpired);
-        }
-        if let Some(error) = retry.final_error(kind) {
-            return Err(RequestError::Final(error));
-        }
-
+    /// Updates the cached leader after a retryable fault. Returns whether to back off before
+    /// retrying, or the operation's final error.
+    fn prepare_retry(
+        &self,
+        leader: &Leader,
+        error: AttemptError,
+        retry: &mut RetryState,
+    ) -> Result<bool, RequestError> {
+        let kind = error.fault.kind;
         // After the first broken connection or stream, search for the leader immediately. With no
         // time left, the search would only blame nodes that had no chance to respond.
         let is_lost = !kind.is_answer() || kind == FaultKind::NotTakenUp;
@@ -257,7 +301,7 @@ impl Client {
         // Give up now, while the write is known to have failed. Another attempt would time out and
         // leave its outcome unknown.
         if must_back_off
-            && is_relayed
+            && leader.is_behind_relay()
             && kind == FaultKind::NotLeader
             && retry.remaining() < LEADER_SEARCH_DELAY
         {
@@ -272,7 +316,7 @@ impl Client {
         link: &Link,
         request: LeaderRequest<'_>,
         started_at: Instant,
-        response: &Result<Reply, AttemptError>,
+        response: Result<&Reply, &AttemptError>,
     ) {
         let Some(observer) = &self.shared.options.observer else { return };
         let (fault, term, leader) = match response {
@@ -419,4 +463,19 @@ impl Client {
             kind = watching => Err(kind),
         }
     }
+}
+
+/// Records that the timed-out attempts that have since been rejected had no effect. Returns a
+/// rejection that is not retryable, if there is one.
+fn record_late_rejections(
+    overdue: &mut Overdue<'_>,
+    request: LeaderRequest<'_>,
+    retry: &mut RetryState,
+) -> Option<(Leader, Fault)> {
+    let rejected = overdue.take_rejected();
+    if request.is_write() {
+        retry.unresolved_attempts -= rejected.len();
+    }
+    let mut rejections = rejected.into_iter().map(|((leader, ..), fault)| (leader, fault));
+    rejections.find(|(_, fault)| !fault.kind.is_retryable())
 }

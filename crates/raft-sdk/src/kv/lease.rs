@@ -120,7 +120,7 @@ impl Client {
         match self.call_with(&EtcdRequest::Revoke(id.0.get()), &mut retry).await? {
             EtcdReply::Revoked => Ok(()),
             // An earlier attempt may have revoked the lease.
-            EtcdReply::Rejected(Refusal::LeaseNotFound) if retry.maybe_applied => Ok(()),
+            EtcdReply::Rejected(Refusal::LeaseNotFound) if retry.maybe_applied() => Ok(()),
             other => Err(other.into_error()),
         }
     }

@@ -2,6 +2,7 @@
 
 use std::collections::VecDeque;
 use std::sync::{Arc, Mutex, MutexGuard};
+use std::time::Duration;
 
 use bytes::Bytes;
 use futures_util::stream::{self, BoxStream, StreamExt as _};
@@ -32,8 +33,23 @@ impl Node {
         Self { id: if forwards { world.leader } else { self.id }, world: Arc::clone(&self.world) }
     }
 
-    /// Handles a write. Returns `None` if the node never responds.
-    fn write(&self, session: pb::Session, command: &Bytes) -> Option<pb::ProposeResponse> {
+    /// Handles a write, and responds when the script says so.
+    async fn write(&self, session: pb::Session, command: &Bytes) -> pb::ProposeResponse {
+        let is_late = std::mem::take(&mut self.world().responds_after_retry);
+        let Some(response) = self.execute(session, command) else {
+            return std::future::pending().await;
+        };
+        if is_late {
+            let received = self.world().writes.len();
+            while self.world().writes.len() == received {
+                tokio::time::sleep(Duration::from_millis(1)).await;
+            }
+        }
+        response
+    }
+
+    /// Executes a write. Returns `None` if the node never responds.
+    fn execute(&self, session: pb::Session, command: &Bytes) -> Option<pb::ProposeResponse> {
         let mut world = self.world();
         world.writes.push((self.id, session));
         let act = world.script.get_mut(&self.id).and_then(VecDeque::pop_front);
@@ -63,7 +79,7 @@ impl Node {
                 world.apply(session, command);
                 result = world.store.apply_bytes(command);
             }
-            None => (result, duplicate) = world.apply(session, command),
+            Some(Act::Apply) | None => (result, duplicate) = world.apply(session, command),
         }
         let header = world.header(self.id, refusal);
         Some(pb::ProposeResponse {
@@ -293,12 +309,8 @@ impl ManagementRpc for Node {
         let is_command = is_request || Command::decode(&request.data).is_ok();
         assert!(is_command || self.world().echoes, "the client sends store commands");
         let session = request.session.expect("writes have a session");
-        match server.write(session, &request.data) {
-            Some(response) => {
-                Ok(Response::new(pb::ProposeResponse { node_id: self.id, ..response }))
-            }
-            None => std::future::pending().await,
-        }
+        let response = server.write(session, &request.data).await;
+        Ok(Response::new(pb::ProposeResponse { node_id: self.id, ..response }))
     }
 
     /// Closes the stream after the first rejection.
@@ -311,10 +323,7 @@ impl ManagementRpc for Node {
             let (node, mut requests) = state?;
             let request = requests.message().await.ok()??;
             let session = request.session.expect("writes have a session");
-            let response = match node.write(session, &request.data) {
-                Some(response) => response,
-                None => std::future::pending().await,
-            };
+            let response = node.write(session, &request.data).await;
             let rest = response.success.then_some((node, requests));
             Some((Ok(response), rest))
         });

@@ -10,6 +10,8 @@ use raft_kv::Store;
 /// A scripted reaction to a write.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Act {
+    /// Applies the write, as without a script.
+    Apply,
     /// Redirects the client to node `hint`.
     NotLeader { hint: u64 },
     /// Rejects the write.
@@ -74,6 +76,8 @@ pub(crate) struct World {
     pub(crate) hides_members: bool,
     /// How long each node takes to serve a read.
     pub(crate) read_delay: Duration,
+    /// Whether the response to the next write waits until another write has arrived.
+    pub(crate) responds_after_retry: bool,
     /// Whether followers also serve linearizable reads, and forward writes on request.
     pub(crate) followers_serve: bool,
     /// Number of reads that reached any node.
