@@ -119,6 +119,7 @@ impl Node {
             && !self.has_pending_vote_for_other(from);
         if is_eligible && log_ok {
             self.send_pre_vote_reply(from, VoteReply { granted: true, asked: request_term });
+            self.yield_to_rival(from, request.last);
             return;
         }
         self.reject_pre_vote(from, request_term);
@@ -126,6 +127,22 @@ impl Node {
             self.allow_campaign();
             self.campaign_soon(from);
         }
+    }
+
+    /// Abandons a PreVote round in favour of a rival's. A node in doubt needs every vote, so two
+    /// candidates would both lose. On slow links, most rounds overlap with another.
+    fn yield_to_rival(&mut self, rival: NodeId, rival_last: LogId) {
+        if self.hard_state.in_doubt
+            && matches!(self.role, Role::PreCandidate(_))
+            && self.is_outranked_by(rival, rival_last)
+        {
+            self.lose_election();
+        }
+    }
+
+    /// Whether a rival candidate has a more up-to-date log, or an equal log and a lower ID.
+    fn is_outranked_by(&self, rival: NodeId, rival_last: LogId) -> bool {
+        self.is_up_to_date(rival_last) && (self.log.last() < rival_last || rival < self.config.id)
     }
 
     /// Whether this node has voted for a candidate other than `id` (possibly itself), and the votes
@@ -228,9 +245,7 @@ impl Node {
     /// Given equal backoff and disk latency, its rival thus retries first, by at least a message
     /// delay. Random timeouts alone rarely give such a head start on slow links.
     fn break_tie(&mut self, rival: NodeId, rival_last: LogId) {
-        let rival_has_priority = self.is_up_to_date(rival_last)
-            && (self.log.last() < rival_last || rival < self.config.id);
-        if rival_has_priority && matches!(self.role, Role::Candidate(..)) {
+        if self.is_outranked_by(rival, rival_last) && matches!(self.role, Role::Candidate(..)) {
             let deadline = self.random_vote_deadline().after(self.config.election_jitter);
             self.role.set_deadline(deadline);
         }
@@ -329,7 +344,7 @@ impl Node {
             tokens: VecDeque::new(),
             term_start_index: next,
             round: 0,
-            quorum_until: self.now,
+            quorum_until: self.first_quorum_check(),
             heartbeat_due: self.now.after(self.config.heartbeat),
             review_due: self.now.after(self.config.heartbeat),
             delegated: Index(0),
@@ -351,6 +366,17 @@ impl Node {
         // 8), and reads must wait for such an entry (§8). It therefore appends a no-op immediately.
         self.append_as_leader(Payload::Noop);
         self.advance_commit();
+    }
+
+    /// When a new leader first checks its quorum. A unanimous election is slow to repeat, so its
+    /// winner allows for a round trip as long as the vote has taken.
+    fn first_quorum_check(&self) -> Instant {
+        match self.voted_at {
+            Some(voted_at) if self.hard_state.in_doubt => {
+                self.now.after(self.now.since(voted_at)).after(self.config.election_timeout)
+            }
+            Some(_) | None => self.now,
+        }
     }
 
     /// Picks a randomised deadline for the vote. The candidate must persist its vote, and then the

@@ -61,6 +61,19 @@ struct World {
 
 impl World {
     fn new(seed: u64, nodes: u64, sync: Duration) -> Self {
+        Self::empty(seed, nodes).with_a_leader(sync)
+    }
+
+    /// Nodes that are about to start for the first time, and need a unanimous election.
+    fn bootstrapping(seed: u64, nodes: u64) -> Self {
+        let mut world = Self::empty(seed, nodes);
+        for machine in world.machines.values_mut() {
+            machine.durable.hard_state.in_doubt = true;
+        }
+        world
+    }
+
+    fn empty(seed: u64, nodes: u64) -> Self {
         let bootstrap = Membership::of_voters((1..=nodes).map(NodeId));
         let machine = || Machine {
             durable: Restored { bootstrap: bootstrap.clone(), ..Restored::default() },
@@ -80,7 +93,6 @@ impl World {
             last_write: Instant(0),
             longest_gap: Duration::ZERO,
         }
-        .with_a_leader(sync)
     }
 
     /// Elects the first leader while the disks are fast.
@@ -356,6 +368,42 @@ fn split_vote_does_not_recur_on_slow_links() {
         });
         let elections: Vec<u64> = elections.collect();
         assert_eq!(elections.iter().max(), Some(&2), "{nodes} nodes, {delay} ms: {elections:?}");
+    }
+}
+
+/// The number of elections until a new cluster has committed a write.
+fn elections_to_bootstrap(seed: u64, nodes: u64, delay: Duration, sync: Duration) -> u64 {
+    let mut world = World { delay, sync, ..World::bootstrapping(seed, nodes) };
+    while world.last_write == Instant(0) {
+        assert!(world.now < Instant(60_000_000), "{nodes} nodes, {delay:?}, seed {seed}: no write");
+        world.run_until(world.now.after(ms(100)));
+    }
+    let nodes = world.machines.values().filter_map(|machine| machine.node.as_ref());
+    nodes.map(|node| node.term().0).max().unwrap()
+}
+
+/// A new cluster needs every vote, so any two candidates split it. On a starved machine, a message
+/// takes about as long as the election jitter.
+#[test]
+fn slow_bootstrap_needs_few_elections() {
+    for nodes in [2, 3, 5, 7] {
+        for (delay, sync, elections_max) in [(50, 1, 1), (140, 1, 1), (100, 100, 2)] {
+            let elections = |seed| elections_to_bootstrap(seed, nodes, ms(delay), ms(sync));
+            let elections: Vec<u64> = (0..20).map(elections).collect();
+            let are_few = elections.iter().all(|count| *count <= elections_max);
+            assert!(are_few, "{nodes} nodes, {delay} ms, {sync} ms per fsync: {elections:?}");
+        }
+    }
+}
+
+/// The first leader must not step down before its first heartbeats can have been answered.
+#[test]
+fn bootstrap_converges_if_a_round_trip_exceeds_the_election_timeout() {
+    for nodes in [2, 3, 5] {
+        for seed in 0..10 {
+            let elections = elections_to_bootstrap(seed, nodes, ms(250), ms(50));
+            assert!(elections <= 4, "{nodes} nodes, seed {seed}: {elections} elections");
+        }
     }
 }
 
