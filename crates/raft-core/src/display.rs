@@ -219,6 +219,7 @@ impl Display for Event {
             Self::Stranger { by, known } => {
                 write!(f, "is a stranger to {by}, who knows incarnation {}", known.0)
             }
+            Self::VoterIsJoining { voter } => write!(f, "learns that {voter} is waiting to join"),
             Self::Cleared { by } => write!(f, "is cleared by {by}"),
             Self::SnapshotStarted { to, last } => {
                 write!(f, "starts sending snapshot {last} to {to}")

@@ -22,11 +22,12 @@
 use alloc::collections::BTreeMap;
 
 use crate::effects::Event;
+use crate::message::{Body, Message, VoteReply};
 use crate::node::Node;
 use crate::progress::Peer;
 use crate::quorum::{self, VoteResult};
 use crate::role::Role;
-use crate::types::{Index, LogId, NodeId, Payload};
+use crate::types::{Index, LogId, NodeId, Payload, Term};
 
 /// Marks the messages of a process that is in doubt. The number is the process's nonce, so a
 /// clearance does not carry over to a later loss.
@@ -95,6 +96,18 @@ impl Node {
     /// Whether this node is waiting for the first election, as far as it knows.
     pub fn is_bootstrapping(&self) -> bool {
         self.hard_state.in_doubt && self.log.last() == LogId::ZERO
+    }
+
+    /// Reports a voter that blocks the first election because it is waiting to join a cluster. Any
+    /// other node is in doubt, or has seen a term.
+    pub(crate) fn report_joining_voter(&mut self, message: &Message) {
+        if matches!(message.body, Body::PreVoteReply(VoteReply { granted: false, .. }))
+            && message.term == Term(0)
+            && message.doubt.is_none()
+            && self.is_bootstrapping()
+        {
+            self.effects.events.push(Event::VoterIsJoining { voter: message.from });
+        }
     }
 
     pub(crate) fn enter_doubt(&mut self) {

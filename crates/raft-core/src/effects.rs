@@ -343,6 +343,11 @@ pub enum Event {
         /// The incarnation that the peer has recorded for this node.
         known: Incarnation,
     },
+    /// A voter does not take part in the first election, because it is waiting to join a cluster.
+    VoterIsJoining {
+        /// The voter.
+        voter: NodeId,
+    },
     /// This node is no longer in doubt, and counts towards quorums again.
     Cleared {
         /// The leader. It is this node if it has won a unanimous election.

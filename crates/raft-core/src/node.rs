@@ -361,6 +361,7 @@ impl Node {
         {
             return;
         }
+        self.report_joining_voter(&message);
         if message.term < self.hard_state.term {
             self.on_stale_message(&message);
             return;

@@ -12,9 +12,6 @@ use raft_replica::StateMachine;
 use super::EventLoop;
 use crate::transport::Reachability;
 
-/// A first election that all voters can take part in succeeds long before this many timeouts.
-const FRUITLESS_TIMEOUTS_MAX: u32 = 4;
-
 /// The voters that are excused from the first election.
 #[derive(Debug, Default)]
 pub(super) struct Excused {
@@ -23,8 +20,6 @@ pub(super) struct Excused {
     pub(super) by_operator: BTreeSet<NodeId>,
     /// The set that the replica has.
     current: BTreeSet<NodeId>,
-    /// The consecutive election timeouts at which all other voters were reachable or excused.
-    fruitless_timeouts: u32,
 }
 
 impl<S: StateMachine> EventLoop<S> {
@@ -65,15 +60,6 @@ impl<S: StateMachine> EventLoop<S> {
         let unreachable: Vec<_> = voters.iter().copied().filter(is_unreachable).collect();
         let are_excused = unreachable.iter().all(|id| self.excused.current.contains(id));
         let could_bootstrap = node.is_bootstrapping() && are_excused;
-        let timeouts = &mut self.excused.fruitless_timeouts;
-        *timeouts = if could_bootstrap { timeouts.saturating_add(1) } else { 0 };
-        if *timeouts == FRUITLESS_TIMEOUTS_MAX && unreachable.is_empty() {
-            tracing::warn!(
-                node = %self.me,
-                "all nodes are running, but one does not vote for a new cluster. If it was started \
-                 with --join and has no data, restart it without that flag and with an empty data directory"
-            );
-        }
         if node.is_in_doubt() && !could_bootstrap {
             self.reporter.log_awaited_voters(unreachable, node.is_bootstrapping());
         } else {

@@ -49,6 +49,8 @@ pub(super) struct Reporter {
     logged_incarnation_conflict: Option<(NodeId, Term)>,
     /// Peers already logged as having a new incarnation.
     logged_replaced_peers: BTreeSet<NodeId>,
+    /// Voters already logged as waiting to join.
+    logged_joining_voters: BTreeSet<NodeId>,
     /// Whether the state was disputed after the last turn.
     is_disputed: bool,
     /// The unreachable voters last logged since the leader was lost.
@@ -77,6 +79,7 @@ impl Reporter {
             logged_lost_entries: None,
             logged_incarnation_conflict: None,
             logged_replaced_peers: BTreeSet::new(),
+            logged_joining_voters: BTreeSet::new(),
             is_disputed: false,
             unreachable_voters: Vec::new(),
             awaited_voters: Vec::new(),
@@ -274,6 +277,7 @@ impl Reporter {
             Event::Dropped { from, reason } => self.on_dropped(from, view.term, reason),
             Event::PeerLostEntries { peer, acknowledged } => self.on_peer_loss(peer, acknowledged),
             Event::Stranger { by, known } => self.on_incarnation_mismatch(by, known),
+            Event::VoterIsJoining { voter } => self.on_joining_voter(voter),
             Event::Cleared { by } => {
                 tracing::info!(%node, leader = %by, "this node now counts towards a majority");
             }
@@ -354,6 +358,17 @@ impl Reporter {
         counter.fetch_add(1, Ordering::Relaxed);
         if self.campaigns.allows((term, reason)) {
             tracing::info!(%node, %term, why = reason, "starting election");
+        }
+    }
+
+    fn on_joining_voter(&mut self, voter: NodeId) {
+        if self.logged_joining_voters.insert(voter) {
+            tracing::warn!(
+                node = %self.me,
+                "{voter} is waiting to join a cluster, and does not vote for a new one. If most \
+                 nodes were started without --join, `raft-client set-config --file FILE \
+                 --bootstrap` creates the cluster, and adds the others"
+            );
         }
     }
 

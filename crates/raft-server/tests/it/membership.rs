@@ -444,12 +444,27 @@ async fn new_cluster_says_why_it_waits_for_a_joining_node() {
     let mut cluster = Cluster::new(2);
     cluster.start_joining(2);
     cluster.start(1);
-    until("the reason", async || cluster.log(1).contains("one does not vote for a new cluster"))
-        .await;
+    cluster.wait_for_log(1, "n2 is waiting to join a cluster, and does not vote for a new one");
     cluster.kill(2);
     std::fs::remove_dir_all(cluster.data_dir(2)).unwrap();
     cluster.start(2);
     cluster.put("key", b"value").await;
+}
+
+#[tokio::test]
+async fn advised_command_bootstraps_a_cluster_with_a_joining_node() {
+    let mut cluster = Cluster::new(3);
+    cluster.start_joining(1);
+    cluster.start(2);
+    cluster.start(3);
+    let advice = "raft-client set-config --file FILE --bootstrap";
+    let has_advised = |id| cluster.log(id).contains("n1 is waiting to join a cluster");
+    until("the advice", async || has_advised(2) || has_advised(3)).await;
+    assert!((cluster.log(2) + &cluster.log(3)).contains(advice));
+    let output = cluster.run_client(&["set-config", "--file", "cluster.yaml", "--bootstrap"]);
+    assert!(output.status.success(), "{output:?}");
+    cluster.put("key", b"value").await;
+    caught_up(&cluster, 1).await;
 }
 
 /// The members keep entries in memory only while one of them lacks these entries, even across a
