@@ -9,6 +9,7 @@ mod binaries;
 mod capabilities;
 #[cfg(feature = "cluster")]
 mod cluster;
+mod cpu;
 mod permit;
 mod process;
 mod servers;
@@ -24,7 +25,7 @@ pub use capabilities::{
 };
 #[cfg(feature = "cluster")]
 pub use cluster::{Cluster, connect, is_gone};
-pub use permit::Permit;
+pub use permit::{Permit, admit};
 pub use process::{KillOnDrop, captured_stderr, finish, output, processes_in, signal, text};
 pub use servers::{cluster_yaml, free_ports, server};
 pub use wait::{Attempt, SHORT_TIMEOUT, TIME_LIMIT, until, wait_for, within};

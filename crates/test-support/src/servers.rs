@@ -6,7 +6,7 @@ use std::path::Path;
 use std::process::{Command, Stdio};
 use std::sync::atomic::{AtomicU16, Ordering};
 
-use crate::built;
+use crate::{admit, built};
 
 /// Returns the command that runs a node.
 pub fn server(config: &Path, id: u64) -> Command {
@@ -26,13 +26,14 @@ pub fn cluster_yaml(name: &str, ports: &[u16]) -> String {
     yaml
 }
 
-/// Finds unused ports below the ephemeral port range.
+/// Waits until the test is [admitted](admit), and finds unused ports below the ephemeral port range.
 ///
 /// Each port is reserved as long as its UDP socket exists. Several test processes can run at the
 /// same time, and must not take the port of a node that is down. The nodes use only TCP, so the
 /// reservation does not get in their way.
 pub fn free_ports(count: usize) -> (Vec<u16>, Vec<UdpSocket>) {
     static NEXT: AtomicU16 = AtomicU16::new(0);
+    admit();
     let start = u16::try_from(std::process::id() % 900).unwrap() * 11;
     let mut ports = Vec::new();
     let mut reservations = Vec::new();

@@ -284,7 +284,7 @@ fn bench(cluster: &DetachedCluster, warmup: &str) -> KillOnDrop {
 /// Under load, the response reports the length of the write outage and the new leader.
 #[test]
 fn command_reports_the_cost_of_a_fault_under_load() {
-    let _permit = Permit::exclusive_load();
+    let _permit = Permit::load();
     let cluster = DetachedCluster::start(&[]);
     cluster.wait_until_healthy();
     let _bench = bench(&cluster, "10m");

@@ -14,7 +14,7 @@ use raft_api::pb;
 use raft_api::pb::cluster_rpc_server::ClusterRpcServer;
 use raft_api::pb::management_rpc_server::ManagementRpcServer;
 use raft_kv::{MACHINE_VERSION_MAX, Store};
-use test_support::until;
+use test_support::{admit, until};
 use tokio::net::TcpSocket;
 use tokio::runtime::Runtime;
 use tokio_stream::wrappers::TcpListenerStream;
@@ -51,6 +51,7 @@ impl Fakes {
     /// Starts the nodes with these IDs. The first is the leader in term 1. Each call creates a new
     /// cluster with the same name.
     pub(crate) fn start_with_ids(ids: std::ops::RangeInclusive<u64>) -> Self {
+        admit();
         let cluster = "fake".to_owned();
         let leader = *ids.start();
         let cluster_id = CLUSTERS.fetch_add(1, Ordering::Relaxed);

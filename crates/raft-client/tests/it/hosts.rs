@@ -11,7 +11,7 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 
 use nix::unistd::getpid;
 use tempfile::TempDir;
-use test_support::{KillOnDrop, built, skip, wait_for};
+use test_support::{KillOnDrop, admit, built, skip, wait_for};
 
 /// The namespaces. They are removed when this value is dropped.
 struct Hosts {
@@ -47,6 +47,7 @@ impl Hosts {
     /// Returns the reason if this machine does not allow namespaces.
     fn create() -> Result<Self, String> {
         static CLUSTERS: AtomicUsize = AtomicUsize::new(0);
+        admit();
         let number = CLUSTERS.fetch_add(1, Ordering::Relaxed);
         let names = (SWITCH..=CLIENT).map(|host| format!("raft-test-{}-{number}-{host}", getpid()));
         let dir = tempfile::tempdir().unwrap();

@@ -10,7 +10,7 @@ use raft_api::etcd::kv_client::KvClient;
 use raft_server::KvStore;
 use raft_server::client::{Event, Keys, Op, StoreError, Txn, connect};
 use raft_server::testing::Cluster;
-use test_support::within;
+use test_support::{admit, within};
 use tokio::time::timeout;
 
 const SHORT: Duration = Duration::from_millis(300);
@@ -32,6 +32,7 @@ async fn invalid_address_fails_immediately_with_a_readable_error() {
 
 #[tokio::test]
 async fn concurrent_updates_lose_nothing_when_the_leader_dies() {
+    admit();
     let cluster = Cluster::<KvStore>::start(3).await.unwrap();
     let kv = cluster.kv();
     let number = |text: &[u8]| str::from_utf8(text).unwrap().parse::<u64>().unwrap();
@@ -56,6 +57,7 @@ async fn concurrent_updates_lose_nothing_when_the_leader_dies() {
 
 #[tokio::test]
 async fn each_call_has_its_own_deadline_and_consistency() {
+    admit();
     let cluster = Cluster::<KvStore>::start(3).await.unwrap();
     let kv = cluster.kv();
     kv.put("k", b"v").within(Duration::MAX).await.unwrap();
@@ -77,6 +79,7 @@ async fn each_call_has_its_own_deadline_and_consistency() {
 
 #[tokio::test]
 async fn scan_returns_all_pages_at_one_revision() {
+    admit();
     let cluster = Cluster::<KvStore>::start(1).await.unwrap();
     let kv = cluster.kv();
     let keys: Vec<String> = (0..1200).map(|n| format!("jobs/{n:04}")).collect();
@@ -95,6 +98,7 @@ async fn scan_returns_all_pages_at_one_revision() {
 
 #[tokio::test]
 async fn watch_continues_a_scan_without_a_gap() {
+    admit();
     let cluster = Cluster::<KvStore>::start(1).await.unwrap();
     let kv = cluster.kv();
     kv.put("jobs/before", "").await.unwrap();
@@ -114,6 +118,7 @@ async fn watch_continues_a_scan_without_a_gap() {
 
 #[tokio::test]
 async fn handle_counts_deletes_and_manages_leases() {
+    admit();
     let cluster = Cluster::<KvStore>::start(1).await.unwrap();
     let kv = cluster.kv();
     assert_eq!((kv.append("k/1", "ab").await, kv.append("k/1", "c").await), (Ok(2), Ok(3)));
@@ -133,6 +138,7 @@ async fn handle_counts_deletes_and_manages_leases() {
 /// The timeout for creating a watch or lease must not limit its lifetime.
 #[tokio::test]
 async fn watch_and_lease_outlast_their_call_and_an_outage() {
+    admit();
     let cluster = Cluster::<KvStore>::start(1).await.unwrap();
     let options = cluster.raw_client().options().clone();
     let options = raft_server::client::Options {
@@ -158,6 +164,7 @@ async fn watch_and_lease_outlast_their_call_and_an_outage() {
 
 #[tokio::test]
 async fn mirror_reads_again_after_a_compaction() {
+    admit();
     let cluster = Cluster::<KvStore>::start(1).await.unwrap();
     let kv = cluster.kv();
     kv.put("c/old", "1").await.unwrap();
@@ -179,6 +186,7 @@ async fn mirror_reads_again_after_a_compaction() {
 
 #[tokio::test]
 async fn lock_waiter_times_out_and_leaves_the_queue() {
+    admit();
     let cluster = Cluster::<KvStore>::start(1).await.unwrap();
     let kv = cluster.kv();
     let first = kv.campaign("l", "first", TTL).await.unwrap();

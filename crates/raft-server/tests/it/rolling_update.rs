@@ -6,6 +6,7 @@
 use raft_server::Typed;
 use raft_server::testing::Cluster;
 use serde::{Deserialize, Serialize};
+use test_support::admit;
 
 #[derive(Clone, Default, Serialize, Deserialize)]
 struct Old {
@@ -87,6 +88,7 @@ impl Typed for New {
 #[tokio::test]
 async fn rolling_update_finds_unsafe_changes() {
     async fn error_after(command: OldCommand) -> String {
+        admit();
         let cluster = Cluster::<Old>::start(3).await.unwrap();
         cluster.client().propose(command).await.unwrap();
         cluster.rolling_update::<New>().await.map(drop).unwrap_err().to_string()
@@ -100,6 +102,7 @@ async fn rolling_update_finds_unsafe_changes() {
 #[tokio::test]
 async fn rolling_update_replays_compacted_commands() {
     async fn update_after(command: OldCommand) -> Result<(), String> {
+        admit();
         let cluster = Cluster::<Old>::start(1).await.unwrap();
         let client = cluster.client();
         client.propose(command).await.unwrap();

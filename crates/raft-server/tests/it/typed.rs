@@ -13,6 +13,7 @@ use raft_server::client::{ClientError, FailedKind, Op, Txn};
 use raft_server::testing::{Cluster, assert_deterministic, assert_deterministic_raw};
 use raft_server::{Image as _, KvStore, StateMachine, Typed};
 use serde::{Deserialize, Serialize};
+use test_support::admit;
 
 /// A state machine with one command for each fault.
 #[derive(Clone, Default, Serialize, Deserialize)]
@@ -170,6 +171,7 @@ fn check_reports_each_bug() {
 
 #[tokio::test]
 async fn leader_rejects_what_it_cannot_decode_completely() {
+    admit();
     let cluster = Cluster::<Faulty>::start(1).await.unwrap();
     let client = cluster.client();
     assert_eq!(client.propose(Command::Version).await, Ok(Reply::Number(2)));
@@ -194,6 +196,7 @@ async fn leader_rejects_what_it_cannot_decode_completely() {
 
 #[tokio::test]
 async fn cluster_finds_different_states() {
+    admit();
     let cluster = Cluster::<Faulty>::start(2).await.unwrap();
     cluster.assert_equal_states().await;
     cluster.client().propose(Command::Global).await.unwrap();
@@ -203,6 +206,7 @@ async fn cluster_finds_different_states() {
 
 #[tokio::test]
 async fn panic_of_a_node_fails_the_test() {
+    admit();
     let cluster = Cluster::<Faulty>::start(1).await.unwrap();
     let proposed = cluster.client().propose(Command::Panic).within(Duration::from_secs(3)).await;
     assert!(proposed.is_err());
@@ -214,6 +218,7 @@ async fn panic_of_a_node_fails_the_test() {
 async fn cluster_rejects_invalid_requests() {
     let error = Cluster::<KvStore>::start(0).await.unwrap_err();
     assert_eq!(format!("{error:?}"), "a cluster must have 1 to 9 nodes, not 0");
+    admit();
     let cluster = Cluster::<KvStore>::start(1).await.unwrap();
     assert_eq!(cluster.restart(2).await.unwrap_err().to_string(), "the cluster has no node 2");
     let error = cluster.rolling_update::<Faulty>().await.map(drop).unwrap_err().to_string();
@@ -222,6 +227,7 @@ async fn cluster_rejects_invalid_requests() {
 
 #[tokio::test]
 async fn rejections_report_their_real_cause() {
+    admit();
     let cluster = Cluster::<Faulty>::start(1).await.unwrap();
     let kv = cluster.raw_client().kv();
     let errors = [
@@ -263,6 +269,7 @@ impl Typed for Stopwatch {
 
 #[tokio::test]
 async fn all_nodes_use_the_log_time_that_a_test_advances() {
+    admit();
     let cluster = Cluster::<Stopwatch>::start(3).await.unwrap();
     let hour = Duration::from_hours(1);
     let client = cluster.client();
@@ -286,6 +293,7 @@ async fn all_nodes_use_the_log_time_that_a_test_advances() {
 
 #[tokio::test]
 async fn log_time_saturates() {
+    admit();
     let cluster = Cluster::<Stopwatch>::start(1).await.unwrap();
     cluster.advance_time(Duration::MAX).await;
     cluster.advance_time(Duration::from_secs(1)).await;
