@@ -4,7 +4,7 @@ use std::cell::LazyCell;
 use std::sync::{Condvar, Mutex};
 use std::time::Duration;
 
-use crate::{cores, cpu};
+use crate::cpu;
 
 /// How often the next test checks for CPU time, unless another test finishes first.
 const PROBE_INTERVAL: Duration = Duration::from_millis(200);
@@ -36,12 +36,12 @@ impl Permit {
     /// For a test that keeps a cluster under load. Unoptimized nodes then need a whole core. With
     /// more workloads than cores, their messages would be delayed beyond the election timeout.
     pub fn load() -> Self {
-        Self::of(&LOADS, cores())
+        Self::of(&LOADS, cpu::scaled(1))
     }
 
     /// For a test that runs a workload for about a second, and waits for the rest of its time.
     pub fn brief_load() -> Self {
-        Self::of(&BRIEF_LOADS, cores())
+        Self::of(&BRIEF_LOADS, cpu::scaled(1))
     }
 
     /// For a test that opens hundreds of sockets. The hard limit may be 1024 file descriptors.

@@ -1,10 +1,12 @@
 //! Real servers on free ports.
 
 use std::fmt::Write as _;
-use std::net::{TcpListener, UdpSocket};
+use std::net::{Ipv4Addr, UdpSocket};
 use std::path::Path;
 use std::process::{Command, Stdio};
 use std::sync::atomic::{AtomicU16, Ordering};
+
+use tokio::net::TcpSocket;
 
 use crate::{admit, built};
 
@@ -26,7 +28,7 @@ pub fn cluster_yaml(name: &str, ports: &[u16]) -> String {
     yaml
 }
 
-/// Waits until the test is [admitted](admit), and finds unused ports below the ephemeral port range.
+/// Waits until the test is [admitted](admit). Finds unused ports below the ephemeral port range.
 ///
 /// Each port is reserved as long as its UDP socket exists. Several test processes can run at the
 /// same time, and must not take the port of a node that is down. The nodes use only TCP, so the
@@ -40,10 +42,18 @@ pub fn free_ports(count: usize) -> (Vec<u16>, Vec<UdpSocket>) {
     while ports.len() < count {
         let port = 20_000 + (start + NEXT.fetch_add(1, Ordering::Relaxed)) % 10_000;
         let Ok(reservation) = UdpSocket::bind(("127.0.0.1", port)) else { continue };
-        if TcpListener::bind(("127.0.0.1", port)).is_ok() {
+        if is_free(port) {
             ports.push(port);
             reservations.push(reservation);
         }
     }
     (ports, reservations)
+}
+
+/// Whether a server could listen on this port. The check itself must not listen: a child process
+/// that another test is starting keeps a copy of the socket until it calls `exec`.
+fn is_free(port: u16) -> bool {
+    let socket = TcpSocket::new_v4().unwrap();
+    socket.set_reuseaddr(true).unwrap();
+    socket.bind((Ipv4Addr::LOCALHOST, port).into()).is_ok()
 }

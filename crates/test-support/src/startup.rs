@@ -9,7 +9,7 @@ use std::env;
 
 use nix::sys::resource::{Resource, getrlimit, setrlimit};
 
-use crate::{cores, watchdog};
+use crate::{cpu, watchdog};
 
 /// Variables with which a user may have configured the binaries under test, or their connections.
 const USER_SETTINGS: [&str; 9] = [
@@ -35,7 +35,10 @@ const TEST_SETTINGS: [&str; 6] = [
 ];
 
 /// Most tests wait for processes and timeouts, so one thread per core would leave the machine idle.
-const THREADS_PER_CORE: usize = 5;
+const THREADS_PER_CORE: u32 = 5;
+
+/// With a single thread, libtest runs the tests on the main thread, which the watchdog ignores.
+const THREADS_MIN: usize = 2;
 
 /// All tests in a binary share its file descriptor limit, which may be as low as 1024.
 const THREADS_MAX: usize = 16;
@@ -53,8 +56,9 @@ extern "C" fn prepare() {
         }
     }
 
+    let threads = cpu::scaled(THREADS_PER_CORE).clamp(THREADS_MIN, THREADS_MAX);
     let defaults = [
-        ("RUST_TEST_THREADS", (THREADS_PER_CORE * cores()).min(THREADS_MAX)),
+        ("RUST_TEST_THREADS", threads),
         // By default, a node derives this number from its cores and memory.
         ("RAFT_CONNECTION_THREADS", 0),
         // For the nodes whose cluster file does not come from the harness.
@@ -62,7 +66,7 @@ extern "C" fn prepare() {
     ];
     for (name, value) in defaults {
         if env::var_os(name).is_none() {
-            // SAFETY: The process has no other thread yet.
+            // SAFETY: The process has no other thread: those of the measurement have been joined.
             unsafe { env::set_var(name, value.to_string()) };
         }
     }
