@@ -19,7 +19,8 @@ async fn main() -> Result<(), Box<dyn std::error::Error>> {
 async fn work(kv: &Kv, lock: &Lock) -> Result<(), StoreError> {
     let mut jobs = kv.mirror(Keys::prefix("jobs/")).await?;
     loop {
-        for (key, text) in jobs.iter() {
+        // One job per change: the mirror may still show the jobs that are done.
+        if let Some((key, text)) = jobs.iter().next() {
             let done = [b"done/", &key[b"jobs/".len()..]].concat();
             // The transaction is a no-op if another worker holds the lock, or the job has changed.
             let finish = Txn::new()
