@@ -274,9 +274,11 @@ fn invalid_commands_are_rejected() {
 }
 
 /// Starts a write workload. A benchmark reports nothing during its warm-up, which forces the
-/// supervisor to measure outages from the commit index. That needs about ten commits per second.
+/// supervisor to measure outages from the commit index. That needs about ten commits per second,
+/// so there are enough clients for slow responses.
 fn bench(cluster: &DetachedCluster, warmup: &str) -> KillOnDrop {
-    let mut bench = cluster.inner.client(&["bench", "-c", "2", "--rate", "100"]);
+    let mut bench = cluster.inner.client(&["bench", "-c", "20", "--rate", "100"]);
+    bench.args(["--wait", "1m", "--op-deadline", "1m"]);
     bench.args(["-z", "10m", "--warmup", warmup, "--no-files"]);
     KillOnDrop(bench.stdout(Stdio::null()).stderr(Stdio::null()).spawn().unwrap())
 }

@@ -38,6 +38,16 @@ fn scenario(cluster: &Cluster, args: &[&str]) -> (Output, Value) {
     (output, results)
 }
 
+/// Writes the settings for a run that must keep its leader and start in time on a slow machine.
+fn patient_settings(cluster: &Cluster) -> String {
+    let path = cluster.path("settings.yaml");
+    let yaml = "nodes: [{id: 1}, {id: 2}, {id: 3}]\n\
+                raft: {heartbeat: 100ms, election_timeout: 1000-1300ms}\n\
+                runner: {ready_timeout: 1m}\n";
+    std::fs::write(&path, yaml).unwrap();
+    format!("--config={}", path.display())
+}
+
 /// Expects that every check passed, and that there is evidence for each fault.
 fn expect_pass(output: &Output, results: &Value) {
     let stderr = text(&output.stderr);
@@ -64,7 +74,8 @@ fn faults(results: &Value) -> Vec<&Value> {
 #[test]
 fn leader_kill_run_can_be_verified() {
     let cluster = Cluster::supervised();
-    let (output, results) = scenario(&cluster, &[&paced(&cluster, "kill-leader"), "--rounds", "2"]);
+    let args = [&paced(&cluster, "kill-leader"), &patient_settings(&cluster), "--rounds", "2"];
+    let (output, results) = scenario(&cluster, &args);
     expect_pass(&output, &results);
     let kills = faults(&results);
     assert_eq!(kills.len(), 2, "{results:#}");
@@ -151,7 +162,8 @@ fn process_link_and_file_faults_take_effect_in_one_run() {
     let file = cluster.path("mixed.yaml");
     std::fs::write(&file, yaml).unwrap();
     // This seed draws each fault once.
-    let (output, results) = scenario(&cluster, &[file.to_str().unwrap(), "--seed", "12"]);
+    let args = [file.to_str().unwrap(), &patient_settings(&cluster), "--seed", "12"];
+    let (output, results) = scenario(&cluster, &args);
     expect_pass(&output, &results);
     let kinds: BTreeSet<_> = faults(&results).iter().map(|fault| fault["kind"].as_str()).collect();
     assert_eq!(kinds.len(), 5, "{results:#}");
@@ -178,7 +190,7 @@ fn warm_up_continues_while_a_slow_workload_commits_entries() {
 fn a_run_that_cannot_write_its_output_says_so() {
     let cluster = Cluster::supervised();
     let full = std::fs::File::options().write(true).open("/dev/full").unwrap();
-    let mut command = chaos(&["run", "kill-leader"]);
+    let mut command = chaos(&["run", "kill-leader", &patient_settings(&cluster)]);
     command.arg("--dir").arg(cluster.path("run")).arg("--bin").arg(built("raft-server"));
     let output = finish(command.stdout(full).spawn().unwrap());
     let stderr = text(&output.stderr);

@@ -206,8 +206,9 @@ fn a_lost_quorum_is_not_reported_as_a_failover() {
 fn paused_benchmark_reports_a_stall() {
     let real = Cluster::started(3);
     let _permit = Permit::load();
-    let workload = ["bench", "--wait", "1m", "-z", "5s", "-w", "0s", "-t", "9s", "--no-files"];
-    let mut command = real.client(&[&workload[..], &["-o", "json"]].concat());
+    let workload = ["bench", "--wait", "1m", "-z", "5s", "-w", "0s", "--no-files"];
+    let options = ["-t", "1m", "--op-deadline", "1m", "--history", "history.jsonl", "-o", "json"];
+    let mut command = real.client(&[&workload[..], &options].concat());
     let mut child = command.stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().unwrap();
     let mut progress = BufReader::new(child.stderr.take().unwrap()).lines().map(Result::unwrap);
     assert!(progress.any(|line| is_progress(&line)), "the run makes progress");
@@ -221,8 +222,18 @@ fn paused_benchmark_reports_a_stall() {
     let stalls = report["stalls"].as_array().unwrap();
     let longest = stalls.iter().map(|stall| number(stall, "/length_us")).max().unwrap_or(0);
     assert!(longest > 1_400_000, "{report}");
-    assert!(number(&report, "/longest_gap_us") < longest / 2, "{report}");
-    assert!(number(&report, "/latency_us/max") < longest / 2, "{report}");
+
+    let slowest_us = |stalls: &[Value]| {
+        let (nanos, _) = history_percentiles(&real.path("history.jsonl"), "put", stalls);
+        nanos.last().unwrap() / 1000
+    };
+    assert!(slowest_us(&[]) > 1_400_000, "a write was in flight during the pause");
+    let expected = slowest_us(stalls);
+    // Histograms have three significant digits, and stalls are rounded to microseconds.
+    let precision = expected / 1000 + 2 * stalls.len() as u64 + 1;
+    assert!(number(&report, "/latency_us/max").abs_diff(expected) <= precision, "{report}");
+    // Some write is pending for the whole of a gap.
+    assert!(number(&report, "/longest_gap_us") <= expected + precision, "{report}");
 }
 
 /// A full pipe, as when a log collector hangs.

@@ -30,6 +30,7 @@ const SWITCH: usize = 0;
 /// All hosts use the same file, so their data directories have the same path.
 const CLUSTER_FILE: &str = "cluster: {name: hosts, listen: 0.0.0.0}
 nodes: [{id: 1, addr: 'n1:7001'}, {id: 2, addr: 'n2:7001'}, {id: 3, addr: 'n3:7001'}]
+raft: {heartbeat: 100ms, election_timeout: 1000-1300ms}
 storage: {dir: data, segment: 1MiB}
 tls: off
 ";

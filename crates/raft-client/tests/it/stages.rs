@@ -12,19 +12,27 @@ fn measured(node: &Value) -> Vec<&str> {
     stages.map(|stage| stage["name"].as_str().unwrap()).collect()
 }
 
+/// Whether a node in this role has persisted two writes, and thus seen one from start to end.
+fn saw_whole_write(report: &Value, role: &str) -> bool {
+    let nodes = report["nodes"].as_array().unwrap().iter().filter(|node| node["role"] == role);
+    let mut stages = nodes.flat_map(|node| node["stages"].as_array().unwrap());
+    stages.any(|stage| stage["name"] == "fsync" && stage["count"].as_u64() >= Some(2))
+}
+
 /// Under load, the leader reports the stages of a write, the followers report their own stages, and
 /// the total is the sum of the parts. Without load, there are no measurements.
 #[test]
 fn stages_show_the_time_of_each_step() {
     let real = Cluster::started(3);
     assert!(real.run_client(&["bench", "--wait", "1m", "-n", "1", "--no-files"]).status.success());
-    let mut load = real.client(&["bench", "-c", "1", "-z", "10m", "--no-files"]);
+    let mut load = real.client(&["bench", "--wait", "1m", "-c", "1", "-z", "10m", "--no-files"]);
     let mut load = KillOnDrop(load.stdout(Stdio::null()).stderr(Stdio::null()).spawn().unwrap());
     let report = wait_for("the workload to start", || {
         let output = real.run_client(&["status", "--stages", "--for", "300ms", "-o", "json"]);
         let report: Value = serde_json::from_slice(&output.stdout).unwrap();
         assert!(load.0.try_wait().unwrap().is_none(), "the benchmark has exited: {report}");
-        (!report["write"].is_null()).then_some(report)
+        let has_write = ["leader", "follower"].iter().all(|role| saw_whole_write(&report, role));
+        (has_write && !report["write"].is_null()).then_some(report)
     });
     let text = wait_for_output(&real, "median write stages on n");
     drop(load);

@@ -17,7 +17,7 @@ fn counter_cluster() -> Cluster {
 
 /// The exit code, standard output and standard error.
 fn run(real: &Cluster, arguments: &[&str]) -> (i32, String, String) {
-    let output = real.client(&["--timeout", "30s"]).args(arguments).output().unwrap();
+    let output = real.run_client(arguments);
     let text = |bytes| String::from_utf8(bytes).unwrap();
     (output.status.code().unwrap(), text(output.stdout), text(output.stderr))
 }

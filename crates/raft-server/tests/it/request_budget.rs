@@ -2,6 +2,7 @@
 //! closes no connection.
 
 use std::future::poll_fn;
+use std::net::SocketAddr;
 
 use bytes::{BufMut as _, Bytes, BytesMut};
 use futures_util::future::join_all;
@@ -36,6 +37,7 @@ const SHORT_STREAMS: [&str; 4] = [
 /// A raw HTTP/2 connection.
 struct Connection {
     requests: SendRequest<Bytes>,
+    local_address: SocketAddr,
     _task: JoinSet<Result<(), h2::Error>>,
 }
 
@@ -52,8 +54,9 @@ impl Connection {
     async fn at(address: String) -> Self {
         let socket = TcpStream::connect(address).await.unwrap();
         socket.set_nodelay(true).unwrap();
+        let local_address = socket.local_addr().unwrap();
         let (requests, connection) = h2::client::handshake(socket).await.unwrap();
-        Self { requests, _task: JoinSet::from_iter([connection]) }
+        Self { requests, local_address, _task: JoinSet::from_iter([connection]) }
     }
 
     /// Starts a call, with a `grpc-timeout` unless it is empty.
@@ -269,7 +272,10 @@ async fn a_window_of_tiny_messages_closes_no_connection() {
         connection.call("/raft.v1.ManagementRpc/Status", &status).await.end().await.unwrap();
     }
     cluster.signal(3 - leader, Signal::SIGCONT);
-    assert!(!cluster.log(leader).contains("closed a connection"));
+    // The paused follower's connection may have been closed meanwhile.
+    let log = cluster.log(leader);
+    let mut closed = log.lines().filter(|line| line.contains("closed a connection"));
+    assert!(!closed.any(|line| line.ends_with(&connection.local_address.to_string())), "{log}");
 }
 
 #[tokio::test]

@@ -185,6 +185,7 @@ async fn a_write_that_reached_the_leader_has_an_unknown_outcome() {
     let leader = cluster.leader().await;
     let follower = cluster.ids().find(|&id| id != leader).unwrap();
     let mut kv = cluster.kv(follower).await;
+    let mut management = cluster.management(follower).await;
     let put = |value: &'static str| pb::PutRequest {
         key: "key".into(),
         value: value.into(),
@@ -194,7 +195,6 @@ async fn a_write_that_reached_the_leader_has_an_unknown_outcome() {
     for id in cluster.ids().filter(|&id| id != follower) {
         cluster.signal(id, Signal::SIGSTOP);
     }
-    let mut management = cluster.management(follower).await;
     let writing = kv.put(with_timeout("1500m", put("second")));
     let (ended, ()) = tokio::join!(writing, async {
         until("the follower to lose its leader", async || {

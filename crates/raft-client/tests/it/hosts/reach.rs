@@ -49,8 +49,8 @@ fn one_reachable_node_is_enough() {
     let before = commit(&hosts);
     let mut bench = hosts.command(CLIENT, assert_cmd::cargo::cargo_bin!("raft-client"));
     bench.args([&endpoint, "bench", "--verify", "-c", "4", "-n", "400", "--rate", "400"]);
-    let bench = bench.args(["--op-deadline", "1m"]).stdout(Stdio::piped()).stderr(Stdio::piped());
-    let bench = bench.spawn().unwrap();
+    bench.args(["--wait", "1m", "--op-deadline", "1m"]);
+    let bench = bench.stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().unwrap();
     wait_for("the workload", || before + 50 < commit(&hosts));
     hosts.nodes.remove(&leader);
     let bench = bench.wait_with_output().unwrap();
