@@ -365,9 +365,8 @@ impl Reporter {
         if self.logged_joining_voters.insert(voter) {
             tracing::warn!(
                 node = %self.me,
-                "{voter} is waiting to join a cluster, and does not vote for a new one. If most \
-                 nodes were started without --join, `raft-client set-config --file FILE \
-                 --bootstrap` creates the cluster, and adds the others"
+                "{voter} is waiting to join a cluster, and does not vote for a new one. If there is \
+                 no cluster yet, start {voter} without --join, and with a new data directory"
             );
         }
     }

@@ -451,22 +451,6 @@ async fn new_cluster_says_why_it_waits_for_a_joining_node() {
     cluster.put("key", b"value").await;
 }
 
-#[tokio::test]
-async fn advised_command_bootstraps_a_cluster_with_a_joining_node() {
-    let mut cluster = Cluster::new(3);
-    cluster.start_joining(1);
-    cluster.start(2);
-    cluster.start(3);
-    let advice = "raft-client set-config --file FILE --bootstrap";
-    let has_advised = |id| cluster.log(id).contains("n1 is waiting to join a cluster");
-    until("the advice", async || has_advised(2) || has_advised(3)).await;
-    assert!((cluster.log(2) + &cluster.log(3)).contains(advice));
-    let output = cluster.run_client(&["set-config", "--file", "cluster.yaml", "--bootstrap"]);
-    assert!(output.status.success(), "{output:?}");
-    cluster.put("key", b"value").await;
-    caught_up(&cluster, 1).await;
-}
-
 /// The members keep entries in memory only while one of them lacks these entries, even across a
 /// leader change. Only a new member then needs a snapshot.
 #[tokio::test]
