@@ -257,7 +257,7 @@ mod tests {
         timeout(Duration::from_millis(200), serving).await.is_ok_and(|outcome| outcome.is_err())
     }
 
-    #[tokio::test]
+    #[tokio::test(start_paused = true)]
     async fn stalled_connection_times_out() {
         assert!(times_out("GET /large HTTP/1.1\r\n\r\n").await);
         assert!(times_out("GET /watch HTTP/1.1\r\n\r\nGET").await);

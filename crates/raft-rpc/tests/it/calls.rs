@@ -120,7 +120,7 @@ async fn tonic_client_is_served() {
 
 /// On graceful shutdown, the server stops accepting connections, completes in-flight calls, and
 /// then exits.
-#[tokio::test]
+#[tokio::test(start_paused = true)]
 async fn graceful_shutdown_completes_in_flight_calls() {
     let rig = Rig::start();
     let channel = rig.connect().await;
@@ -168,7 +168,7 @@ async fn a_broken_connection_says_what_was_sent() {
 }
 
 /// The client closes the connection if the server does not acknowledge pings.
-#[tokio::test]
+#[tokio::test(start_paused = true)]
 async fn client_closes_connection_without_pongs() {
     let (ours, theirs) = socket_pair();
     let mut mute = JoinSet::new();

@@ -14,7 +14,7 @@ use raft_rpc::server::{
 use raft_rpc::{
     BidiStream, Disconnected, KeepAlive, Overloaded, Permit, RequestBudget, StreamHandler,
 };
-use test_support::{until, within};
+use test_support::{TIME_LIMIT, until, within};
 use tokio::io::DuplexStream;
 use tokio::sync::mpsc;
 use tokio::task::JoinSet;
@@ -191,7 +191,7 @@ pub(crate) fn socket_pair() -> (DuplexStream, DuplexStream) {
 }
 
 const KEEPALIVE: KeepAlive =
-    KeepAlive { interval: Duration::from_millis(100), patience: Duration::from_secs(1) };
+    KeepAlive { interval: Duration::from_millis(100), patience: TIME_LIMIT };
 
 pub(crate) async fn open(socket: DuplexStream) -> Channel {
     let options = client::Options {
