@@ -111,8 +111,7 @@ async fn copies_of_all_nodes_are_reported() {
     copy.leader().await;
     for id in copy.ids() {
         assert!(copy.identity(id).await.runs_on_copy, "{}", copy.log(id));
-        let log = copy.log(id);
-        assert!(log.contains("the data directory is a copy"), "{log}");
+        copy.wait_for_log(id, "the data directory is a copy");
         copy.kill(id);
     }
 

@@ -7,8 +7,9 @@ use std::process::Command;
 
 use prost::Message as _;
 use raft_api::pb;
+use raft_api::pb::kv_client::KvClient;
 use test_support::{Cluster, is_gone, server, until, works};
-use tonic::transport::Endpoint;
+use tonic::transport::{Channel, Endpoint};
 
 /// A small file system. It is unmounted when this value is dropped.
 pub(crate) struct SmallDisk(PathBuf);
@@ -71,10 +72,20 @@ async fn put(
     key: &str,
     bytes: usize,
 ) -> Result<pb::Header, tonic::Status> {
+    put_on(&mut cluster.kv(id).await, key, bytes).await
+}
+
+/// Sends one write on an existing connection. A node can also exit between two writes, and a new
+/// connection would then wait for it.
+async fn put_on(
+    kv: &mut KvClient<Channel>,
+    key: &str,
+    bytes: usize,
+) -> Result<pb::Header, tonic::Status> {
     let key = key.to_owned().into();
     let value = vec![7; bytes].into();
     let request = pb::PutRequest { key, value, session: None };
-    match cluster.kv(id).await.put(request).await {
+    match kv.put(request).await {
         Ok(done) => Ok(done.into_inner().header.unwrap()),
         Err(status) => match status.metadata().get_bin("raft-header-bin") {
             Some(header) => Ok(pb::Header::decode(header.to_bytes().unwrap()).unwrap()),
@@ -269,10 +280,11 @@ async fn single_node_acknowledges_nothing_after_a_failed_sync() {
         let injection = format!("fdatasync:error=EIO:when={when}+");
         let Some(command) = injected(&cluster, 1, &injection) else { return };
         cluster.run(1, command);
+        let mut kv = cluster.kv(1).await;
         let mut acknowledged = 0;
         loop {
             let key = format!("key {acknowledged}");
-            match put(&cluster, 1, &key, 10).await {
+            match put_on(&mut kv, &key, 10).await {
                 Ok(header) if header.success => acknowledged += 1,
                 Ok(header) => assert!(!header.success),
                 Err(status) => {
@@ -330,8 +342,9 @@ async fn a_deleted_data_directory_is_fatal() {
     let mut cluster = Cluster::new(1);
     cluster.start(1);
     cluster.put("key", b"value").await;
+    let mut kv = cluster.kv(1).await;
     std::fs::remove_dir_all(cluster.data_dir(1)).unwrap();
-    let response = put(&cluster, 1, "other", 10).await;
+    let response = put_on(&mut kv, "other", 10).await;
     assert!(response.as_ref().is_err_and(is_gone), "{response:?}");
     assert_eq!(cluster.ended(1).await.code(), Some(1));
     cluster.wait_for_log(1, "was deleted while it was in use");
@@ -368,7 +381,7 @@ async fn try_put(cluster: &Cluster, id: u64, key: &str) -> bool {
     let key = key.to_owned().into();
     let value = vec![7; 10].into();
     let request = pb::PutRequest { key, value, session: None };
-    let response = pb::kv_client::KvClient::new(channel).put(request).await;
+    let response = KvClient::new(channel).put(request).await;
     response.is_ok_and(|response| response.into_inner().header.unwrap().success)
 }
 

@@ -61,8 +61,9 @@ async fn the_exit_file_reports_the_cause() {
     let command = with_simulated_disk(&cluster, 1);
     start_reporting(&mut cluster, command);
     cluster.put("key", b"value").await;
-    control(&cluster, 1, &json!({"generation": 1, "sync_error": true}));
+    // The node may exit before the next write, because it also syncs in the background.
     let mut kv = cluster.kv(1).await;
+    control(&cluster, 1, &json!({"generation": 1, "sync_error": true}));
     let put = pb::PutRequest { key: "key".into(), value: "value".into(), session: None };
     while kv.put(put.clone()).await.is_ok() {}
     assert_eq!(exit(&mut cluster).await, (Some(1), json!("disk_error")));

@@ -12,7 +12,7 @@ use raft_server::config::{
     TlsMode,
 };
 use raft_server::{CancellationToken, KvStore, NodeId, RecoveryError, ServerBuilder, ServerError};
-use test_support::{Cluster, until};
+use test_support::{Cluster, TIME_LIMIT, until};
 
 const ID: NodeId = NodeId(1);
 
@@ -37,7 +37,7 @@ async fn an_application_embeds_and_recovers_a_node() {
     let application = async {
         until("a leader", async || cluster.status(1).await.leader_id == 1).await;
         let client = Client::new(Options::new([cluster.client_address(1)]));
-        client.kv().put("key", "value").await.unwrap();
+        client.kv().put("key", "value").within(TIME_LIMIT).await.unwrap();
         let in_use = raft_server::recover::<KvStore>(&cluster.data_dir(1), &spec(&cluster, "new"));
         let Err(ServerError::Recovery(RecoveryError::Lock(LockError::Held { .. }))) = in_use else {
             panic!("{in_use:?}");

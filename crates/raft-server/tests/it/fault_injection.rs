@@ -10,7 +10,7 @@ use nix::sys::signal::Signal;
 use raft_api::pb;
 use raft_api::pb::kv_client::KvClient;
 use serde_json::{Value, json};
-use test_support::{Cluster, Permit, is_gone, server, until};
+use test_support::{Cluster, Permit, is_gone, server, until, within};
 use tokio::task::JoinSet;
 use tonic::Code;
 use tonic::transport::Channel;
@@ -150,20 +150,19 @@ async fn power_loss_of_all_nodes_keeps_acknowledged_writes() {
 /// The node waits for slow fsyncs however long they take, and resumes when the fault is cleared.
 #[tokio::test]
 async fn slow_syncs_only_take_longer() {
-    let cluster =
-        assert_writes_wait(&json!({"generation": 1, "slow_sync_ms": [600_000, 600_000]})).await;
-    assert!(ledger(&cluster, 1)["syncs_slowed"].as_u64().unwrap() > 0);
+    let fault = json!({"generation": 1, "slow_sync_ms": [600_000, 600_000]});
+    assert_writes_wait(&fault, &["unsynced_bytes", "syncs_slowed"]).await;
 }
 
 /// While an fsync hangs, no write is acknowledged, because its data could still be lost.
 #[tokio::test]
 async fn a_sync_that_hangs_acknowledges_nothing() {
-    assert_writes_wait(&json!({"generation": 1, "sync_hangs": true})).await;
+    assert_writes_wait(&json!({"generation": 1, "sync_hangs": true}), &["unsynced_bytes"]).await;
 }
 
 /// Checks that a node acknowledges nothing while this fault applies, and continues afterwards.
-/// Returns its cluster.
-async fn assert_writes_wait(fault: &Value) -> Cluster {
+/// The fault must raise the ledger's counters in `evidence`.
+async fn assert_writes_wait(fault: &Value, evidence: &[&str]) {
     let mut cluster = Cluster::new(1);
     cluster.run(1, with_simulated_disk(&cluster, 1));
     cluster.put("before", b"value").await;
@@ -171,14 +170,16 @@ async fn assert_writes_wait(fault: &Value) -> Cluster {
     await_control(&cluster, 1, 1).await;
     let mut kv = cluster.kv(1).await;
     let put = pb::PutRequest { key: "a".into(), value: "b".into(), session: None };
-    let put = tokio::time::timeout(Duration::from_millis(300), kv.put(put)).await;
-    assert!(put.is_err(), "acknowledged before it was durable: {put:?}");
-    assert!(ledger(&cluster, 1)["unsynced_bytes"].as_u64().unwrap() > 0, "nothing would be lost");
+    let mut put = JoinSet::from_iter([async move { kv.put(put).await }]);
+    for &counter in evidence {
+        until(counter, async || ledger(&cluster, 1)[counter].as_u64().unwrap() > 0).await;
+    }
+    let early = tokio::time::timeout(Duration::from_millis(300), put.join_next()).await;
+    assert!(early.is_err(), "acknowledged before it was durable: {early:?}");
     control(&cluster, 1, &json!({"generation": 2}));
-    await_control(&cluster, 1, 2).await;
+    within(put.join_next()).await.unwrap().unwrap().unwrap();
     cluster.put("after", b"value").await;
     assert_eq!(cluster.get("a").await.as_deref(), Some(&b"b"[..]));
-    cluster
 }
 
 /// A node exits after a failed fsync, and keeps all acknowledged writes.

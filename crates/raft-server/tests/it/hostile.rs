@@ -104,6 +104,7 @@ async fn peer_rejection_logs_are_rate_limited() {
         let (_, last) = send_frames(&cluster, 1, vec![stranger.clone()]).await;
         assert_eq!(last.unwrap().refusal, "n1 belongs to another cluster");
     }
+    cluster.wait_for_log(1, "refused a connection from a peer");
     let log = cluster.log(1);
     let lines =
         log.lines().filter(|line| line.contains("refused a connection from a peer")).count();

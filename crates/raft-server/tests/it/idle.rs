@@ -26,7 +26,7 @@ const IDLE_CPU_MAX: Duration = Duration::from_millis(200);
 async fn unreachable_peers_cost_little() {
     let mut cluster = Cluster::new(3);
     cluster.start(1);
-    drop(cluster.management(1).await);
+    cluster.status(1).await;
     let used = used(&cluster, 1).await;
     assert!(used < IDLE_CPU_MAX, "{used:?}");
 }

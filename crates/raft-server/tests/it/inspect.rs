@@ -128,16 +128,29 @@ async fn inspect_shows_a_data_dir() {
     assert!(all_files(&dir) == before, "inspect modified the files");
 }
 
+/// Starts a node with the keys 10 to 79, and a log that starts after a recent snapshot.
+async fn with_compacted_log() -> Cluster {
+    let mut cluster = Cluster::with(1, "raft: {snapshot: {entries: 20, trailing: 10}}\n");
+    cluster.start(1);
+    for number in 10..79 {
+        cluster.put(&format!("key {number}"), b"value").await;
+    }
+    until("a recent snapshot", async || {
+        let status = cluster.status(1).await;
+        status.last_index < status.snapshot_index + 20
+    })
+    .await;
+    // Once a later entry is durable, the log's record of the snapshot is durable too.
+    cluster.put("key 79", b"value").await;
+    cluster
+}
+
 /// The WAL's contents after a corruption are unknown. The report marks all values from the WAL as
 /// possibly stale, and does not say which snapshots the log needs.
 #[tokio::test]
 async fn inspect_reports_data_after_corruption_as_unknown() {
-    let mut cluster = Cluster::with(1, "raft: {snapshot: {entries: 20, trailing: 10}}\n");
+    let mut cluster = with_compacted_log().await;
     let dir = cluster.data_dir(1);
-    cluster.start(1);
-    for number in 10..80 {
-        cluster.put(&format!("key {number}"), b"value").await;
-    }
     let id = format!("{:016x}", cluster.identity(1).await.cluster_id);
     cluster.kill(1);
     let intact = json(&dir);
@@ -202,12 +215,8 @@ async fn inspect_reports_data_after_corruption_as_unknown() {
 /// The log starts after a corrupt snapshot, but the WAL still has the earlier entries.
 #[tokio::test]
 async fn a_snapshot_that_can_be_rebuilt_is_no_obstacle() {
-    let mut cluster = Cluster::with(1, "raft: {snapshot: {entries: 20, trailing: 10}}\n");
+    let mut cluster = with_compacted_log().await;
     let dir = cluster.data_dir(1);
-    cluster.start(1);
-    for number in 10..80 {
-        cluster.put(&format!("key {number}"), b"value").await;
-    }
     cluster.kill(1);
     let intact = json(&dir);
     for snapshot in intact["snapshots"].as_array().unwrap() {

@@ -11,8 +11,8 @@ async fn a_node_warns_that_its_quota_does_not_fit() {
     let mut cluster = Cluster::with(1, "  quota: 1000000GiB\n");
     cluster.start(1);
     assert_eq!(cluster.leader().await, 1);
-    let log = cluster.log(1);
-    assert!(log.contains("using a lower quota") && log.contains("wanted=1000000GiB"), "{log}");
+    cluster.wait_for_log(1, "using a lower quota");
+    cluster.wait_for_log(1, "wanted=1000000GiB");
 }
 
 /// Over the quota, the leader rejects writes with a reason, but accepts deletions. Afterwards, it

@@ -211,9 +211,8 @@ async fn the_page_lists_all_metrics() {
 async fn the_status_is_served_as_json() {
     let cluster = started(1).await;
     cluster.put("key", b"value").await;
-    until("the page", async || get(&cluster, 1, "/status").is_some_and(|(code, _)| code == 200))
-        .await;
-    let (_, text) = get(&cluster, 1, "/status").unwrap();
+    let response = async || get(&cluster, 1, "/status").filter(|(code, _)| *code == 200);
+    let (_, text) = until("the page", response).await;
     let page: Value = serde_json::from_str(&text).unwrap();
     let status = cluster.status(1).await;
     assert_eq!(page["role"], "leader");

@@ -22,12 +22,8 @@ pub(crate) struct Scrape {
 impl Scrape {
     /// Waits until the node has started, and reads its metrics.
     pub(crate) async fn of(cluster: &Cluster, id: u64) -> Self {
-        until("the metrics", async || {
-            get(cluster, id, "/metrics").is_some_and(|(code, _)| code == 200)
-        })
-        .await;
-        let (code, text) = get(cluster, id, "/metrics").unwrap();
-        assert_eq!(code, 200, "{text}");
+        let page = async || get(cluster, id, "/metrics").filter(|(code, _)| *code == 200);
+        let (_, text) = until("the metrics", page).await;
         Self::parse(text + "\n")
     }
 

@@ -30,6 +30,21 @@ fn flip_in_wal(cluster: &Cluster, text: &[u8]) {
     flip(&path, offset.unwrap() as u64);
 }
 
+/// Waits until the WAL has the trailer of its last write, which contains this text.
+pub(crate) fn wait_for_trailer(cluster: &Cluster, text: &[u8]) {
+    let path = newest(cluster, "wal", "log");
+    let has_text = |sector: &[u8]| sector.windows(text.len()).any(|found| found == text);
+    // The trailer is the only frame with a payload of one byte.
+    let is_trailer = |block: &[u8]| block.starts_with(&[1, 0, 0, 0]);
+    let last_frame = |block: &[u8]| u64::from_le_bytes(block[8..16].try_into().unwrap());
+    wait_for("the trailer of the last write", || {
+        let bytes = fs::read(&path).unwrap();
+        let write = bytes.chunks(512).find(|sector| has_text(sector));
+        let trailer = bytes.chunks(4096).find(|block| is_trailer(block));
+        trailer.map(last_frame) == write.map(last_frame)
+    });
+}
+
 /// A single node has no other copy of its data.
 #[tokio::test]
 async fn a_node_repairs_each_kind_of_file() {
@@ -69,7 +84,7 @@ async fn a_failed_repair_is_pending_until_a_retry_succeeds() {
     fs::copy(other, own).unwrap();
     cluster.wait_for_log(1, "disk fault");
     cluster.put("key", b"another value").await;
-    assert!(cluster.log(1).contains("could not replace IDENTITY"));
+    cluster.wait_for_log(1, "could not replace IDENTITY");
     assert!(!cluster.log(1).contains(REPAIRED));
 
     fs::remove_dir(obstacle).unwrap();
@@ -85,21 +100,10 @@ async fn a_corrupt_last_write_prevents_startup() {
     for is_graceful in [true, false] {
         let mut cluster = Cluster::started(1);
         cluster.put("key", b"the value").await;
-        let path = newest(&cluster, "wal", "log");
         if is_graceful {
             cluster.stop(1);
         } else {
-            // The trailer is the only frame with a payload of one byte.
-            let is_trailer = |block: &[u8]| block.starts_with(&[1, 0, 0, 0]);
-            let last_frame = |block: &[u8]| u64::from_le_bytes(block[8..16].try_into().unwrap());
-            wait_for("the trailer of the last write", || {
-                let bytes = fs::read(&path).unwrap();
-                let write = bytes
-                    .chunks(512)
-                    .find(|sector| sector.windows(9).any(|text| text == b"the value"));
-                let trailer = bytes.chunks(4096).find(|block| is_trailer(block));
-                trailer.map(last_frame) == write.map(last_frame)
-            });
+            wait_for_trailer(&cluster, b"the value");
             cluster.kill(1);
         }
         flip_in_wal(&cluster, b"the value");

@@ -1,9 +1,10 @@
 //! Resumable InstallSnapshot transfers to a lagging follower while processes are killed.
 
 use std::fs::DirEntry;
+use std::process::{Command, Stdio};
 use std::time::Duration;
 
-use test_support::{Cluster, Permit, until};
+use test_support::{Cluster, Permit, server, until};
 use tokio::time::sleep;
 
 /// The number of 1 MiB values. Their transfer takes long enough to be interrupted.
@@ -15,9 +16,13 @@ const MIB: u64 = 1 << 20;
 async fn a_transfer_resumes_after_the_receiver_was_killed() {
     let (mut cluster, behind) = one_is_behind().await;
     let size = snapshot_size(&cluster, cluster.leader().await);
-    cluster.start(behind);
-    staged_some(&cluster, behind).await;
-    cluster.kill(behind);
+    // The kernel kills the node when its staging file reaches 5 MiB, however fast the transfer is.
+    let node = server(&cluster.config(), behind);
+    let mut shell = Command::new("sh");
+    shell.args(["-c", "ulimit -c 0; ulimit -f 10240; exec \"$@\"", "sh"]);
+    shell.arg(node.get_program()).args(node.get_args()).stdin(Stdio::null()).stdout(Stdio::null());
+    cluster.run(behind, shell);
+    assert_eq!(cluster.ended(behind).await.code(), None, "{}", cluster.log(behind));
     let before = recorded_bytes(&cluster, behind);
     assert!(3 * MIB <= before, "only the last chunk may lack its record, but {before} have one");
     cluster.start(behind);

@@ -223,7 +223,7 @@ fn start_port_in_use() {
 async fn start_data_dir_of_another_node() {
     let mut cluster = Cluster::new(2);
     cluster.start(1);
-    drop(cluster.management(1).await);
+    cluster.status(1).await;
     cluster.kill(1);
     std::fs::rename(cluster.data_dir(1), cluster.data_dir(2)).unwrap();
     let (error, _) = startup_error(&cluster.config(), 2);
@@ -236,7 +236,7 @@ async fn start_data_dir_of_another_node() {
 async fn start_data_dir_of_another_cluster() {
     let mut cluster = Cluster::new(1);
     cluster.start(1);
-    drop(cluster.management(1).await);
+    cluster.status(1).await;
     cluster.kill(1);
     std::fs::write(cluster.config(), cluster.yaml("other", "")).unwrap();
     let (error, hint) = startup_error(&cluster.config(), 1);
@@ -276,9 +276,13 @@ async fn start_torn_log() {
     let mut bytes = std::fs::read(&segment).unwrap();
     let at = bytes.windows(5).rposition(|window| window == b"value").unwrap();
     bytes[at] ^= 1;
+    // If the node was idle before the kill, a trailer in the next block proves the write durable.
+    let trailer = at.next_multiple_of(4096);
+    bytes[trailer..trailer + 4096].fill(0);
     std::fs::write(&segment, bytes).unwrap();
     cluster.start(1);
     cluster.put("key", b"other").await;
+    cluster.wait_for_log(1, "truncated a torn write");
     let log = cluster.log(1);
     let line = log
         .lines()

@@ -5,7 +5,9 @@ use std::process::Stdio;
 
 use nix::sys::signal::{Signal, kill};
 use nix::unistd::Pid;
-use test_support::{Cluster, TIME_LIMIT, until};
+use raft_api::etcd::PutRequest;
+use raft_api::etcd::kv_client::KvClient;
+use test_support::{Cluster, TIME_LIMIT, connect, until};
 use tokio::io::{AsyncBufReadExt as _, AsyncWriteExt as _, BufReader};
 use tokio::process::{Child, Command};
 use tokio::time::timeout;
@@ -96,13 +98,12 @@ async fn etcdctl_reads_writes_watches_and_lists_members() {
 #[tokio::test]
 async fn etcdctl_uses_leases_locks_and_elections() {
     let Some(ctl) = Etcdctl::start().await else { return };
-    let grant = async |ttl: u32, key: &str| {
+    let grant = async |ttl: u32| {
         let granted = ctl.ok(&format!("lease grant {ttl}")).await;
-        let lease = granted.split(' ').nth(1).unwrap().to_owned();
-        ctl.ok(&format!("put {key} v --lease {lease}")).await;
-        lease
+        granted.split(' ').nth(1).unwrap().to_owned()
     };
-    let lease = grant(600, "long").await;
+    let lease = grant(600).await;
+    ctl.ok(&format!("put long v --lease {lease}")).await;
     let renewed = ctl.ok(&format!("lease keep-alive --once {lease}")).await;
     assert_eq!(renewed, format!("lease {lease} keepalived with TTL(600)"));
     let described = ctl.ok(&format!("lease timetolive --keys {lease}")).await;
@@ -110,7 +111,11 @@ async fn etcdctl_uses_leases_locks_and_elections() {
     assert_eq!(ctl.ok("lease list").await, format!("found 1 leases {lease}"));
     ctl.ok(&format!("lease revoke {lease}")).await;
     assert_eq!(ctl.ok("get long").await, "");
-    grant(3, "short").await;
+
+    // This lease could expire before another `etcdctl` has started.
+    let mut kv = KvClient::new(connect(&ctl.cluster.client_address(1)).await);
+    let lease = i64::from_str_radix(&grant(3).await, 16).unwrap();
+    kv.put(PutRequest { key: "short".into(), lease, ..PutRequest::default() }).await.unwrap();
 
     // The second process waits until the first unlocks or resigns.
     for (command, count) in [("lock --ttl 60 name", 1), ("elect name proposal", 2)] {

@@ -30,9 +30,8 @@ pub(super) async fn put(cluster: &Cluster, at: u64, value: &'static str) {
 pub(super) async fn get(cluster: &Cluster, at: u64) -> String {
     let kv = KvClient::new(connect(&cluster.client_address(at)).await);
     let read = RangeRequest { key: "k".into(), ..RangeRequest::default() };
-    until("a read", async || kv.clone().range(read.clone()).await.is_ok()).await;
-    let found = kv.clone().range(read).await.unwrap().into_inner().kvs;
-    found.iter().map(|pair| String::from_utf8_lossy(&pair.value)).collect()
+    let found = until("a read", async || kv.clone().range(read.clone()).await).await;
+    found.get_ref().kvs.iter().map(|pair| String::from_utf8_lossy(&pair.value)).collect()
 }
 
 /// Three voters with the value `old`. The first bootstrapped the cluster alone.

@@ -96,8 +96,15 @@ async fn lock_and_renewal_fail_when_their_permission_is_revoked() {
 
 const TOKEN_TTL: Duration = Duration::from_secs(3);
 
-/// Sends only these messages for longer than a token lasts, and then writes with the token.
-async fn write_after<Q: Message + Clone + 'static>(caller: Caller, method: &str, message: Q) {
+/// Logs in, sends only these messages for longer than a token lasts, and then writes with the
+/// token.
+async fn write_after<Q: Message + Clone + 'static>(
+    client: &Caller,
+    user: &str,
+    method: &str,
+    message: Q,
+) {
+    let caller = client.log_in(user, PASSWORD).await.unwrap();
     let started_at = Instant::now();
     let (requests, mut responses) = caller.open_stream::<_, ()>(method, message.clone()).await;
     // The expiry in a token can be up to a second later than its TTL says.
@@ -117,17 +124,16 @@ async fn message_on_a_stream_extends_its_token() {
     cluster.start(1);
     let root = set_up(&cluster).await;
     // Tokens of one user from the same second would be equal.
-    let user = async |name| {
+    for name in ["idle", "a", "b", "c"] {
         root.add_user(name).await;
         root.call("Auth/UserGrantRole", role_request(name, "web")).await.unwrap();
-        root.log_in(name, PASSWORD).await.unwrap()
-    };
+    }
     let renewal = etcd::LeaseKeepAliveRequest { id: grant(&root).await };
-    let idle = user("idle").await;
+    let idle = root.log_in("idle", PASSWORD).await.unwrap();
     tokio::join!(
-        write_after(user("a").await, "Lease/LeaseKeepAlive", renewal),
-        write_after(user("b").await, "Watch/Watch", create("web/b")),
-        write_after(user("c").await, PROPOSE_STREAM, deletion()),
+        write_after(&root, "a", "Lease/LeaseKeepAlive", renewal),
+        write_after(&root, "b", "Watch/Watch", create("web/b")),
+        write_after(&root, "c", PROPOSE_STREAM, deletion()),
     );
     assert_eq!(idle.put("web/a").await, Err(Code::Unauthenticated));
 }
