@@ -286,21 +286,21 @@ async fn without_a_quorum_the_backup_says_that_it_may_lack_writes() {
     cluster.put("key", b"value").await;
     let dir = cluster.path("backups");
     fs::create_dir(&dir).unwrap();
-    let back_up = |cluster: &Cluster| {
+    let back_up = |cluster: &Cluster, timeout: &str| {
         let args =
-            ["backup", dir.to_str().unwrap(), "--keep", "1", "-o", "json", "--timeout", "10s"];
+            ["backup", dir.to_str().unwrap(), "--keep", "1", "-o", "json", "--timeout", timeout];
         let output = cluster.run_client(&args);
         assert!(output.status.success(), "{}", text(&output.stderr));
         serde_json::from_slice::<Value>(&output.stdout).unwrap()
     };
-    let complete = back_up(&cluster);
+    let complete = back_up(&cluster, "1m");
     assert_eq!(complete["may_lack_writes"], false);
 
     let leader = cluster.leader().await;
     for id in cluster.ids().filter(|&id| id != leader) {
         cluster.kill(id);
     }
-    let stale = back_up(&cluster);
+    let stale = back_up(&cluster, "10s");
     assert_eq!(stale["may_lack_writes"], true);
     assert!(complete["index"].as_u64() <= stale["index"].as_u64());
     assert_eq!(file_names(&dir).len(), 2, "--keep deletes no complete backup");

@@ -7,7 +7,7 @@ use std::process::{Command, Output, Stdio};
 use lin_check::History;
 use serde_json::Value;
 use tempfile::TempDir;
-use test_support::{has_python, wait_for};
+use test_support::{admit, has_python, wait_for};
 
 use crate::command_line::{run, stderr, stdout};
 use crate::fake::{Act, Fakes};
@@ -16,6 +16,7 @@ struct Store(TempDir);
 
 impl Store {
     fn new() -> Self {
+        admit();
         let dir = tempfile::tempdir().unwrap();
         std::fs::write(dir.path().join("cluster.yaml"), "the bench must not read this").unwrap();
         Self(dir)
@@ -268,7 +269,9 @@ fn write_once_finds_a_loss_with_the_built_in_client() {
     }
     let fakes = Fakes::start(1);
     fakes.script(1, Some(Act::Lose));
-    let output = run(&["--endpoints", &fakes.addr(1), "bench", "-n", "200", "--write-once"]);
+    // A retry after a timeout would apply the lost write.
+    let bench = ["bench", "-n", "200", "-t", "1m", "--write-once"];
+    let output = run(&[&["--endpoints", &fakes.addr(1)][..], &bench].concat());
     assert_eq!(output.status.code(), Some(5), "{}", stderr(&output));
     assert!(stdout(&output).contains("\nverify 200 acknowledged writes: 1 lost\n"));
 }

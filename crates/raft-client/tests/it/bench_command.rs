@@ -20,7 +20,8 @@ fn verified(act: Option<Act>) -> Output {
     let fakes = Fakes::start(3);
     fakes.script(1, act);
     let addrs = fakes.addrs().join(",");
-    run(&["--endpoints", &addrs, "bench", "-c", "3", "-n", "200", "--verify"])
+    // A retry after a timeout would apply a lost write.
+    run(&["--endpoints", &addrs, "bench", "-c", "3", "-n", "200", "-t", "1m", "--verify"])
 }
 
 #[test]
@@ -252,7 +253,8 @@ fn a_bench_with_failures_exits_4() {
     let fakes = Fakes::start(1);
     let addr = fakes.addr(1);
     fakes.script(1, [Act::Refuse(Refusal::TooLarge)]);
-    let output = run(&["--endpoints", &addr, "bench", "-c", "1", "-n", "5", "--propose"]);
+    let output =
+        run(&["--endpoints", &addr, "bench", "-c", "1", "-n", "5", "-t", "1m", "--propose"]);
     assert_eq!(output.status.code(), Some(4), "{}", stderr(&output));
     assert!(stdout(&output).contains("4 of 5 (1 failed)"), "{}", stdout(&output));
     assert!(stdout(&output).contains("the command is too large"), "{}", stdout(&output));

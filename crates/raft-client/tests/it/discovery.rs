@@ -5,15 +5,16 @@ use std::time::Duration;
 use raft_api::pb::MemberRole;
 use raft_sdk::internal::commands;
 use raft_sdk::{Client, ClientError, Consistency, FailedKind, FaultKind, Options, ReadFrom};
-use test_support::SHORT_TIMEOUT;
+use test_support::{SHORT_TIMEOUT, TIME_LIMIT};
 use tokio::task::JoinSet;
 use tokio::time::{interval, timeout};
 
 use crate::fake::{Act, Fakes, mute, nobody};
+use crate::library::long_timeouts;
 
 fn client(endpoints: impl IntoIterator<Item = String>) -> Client {
     let attempt_timeout = Duration::from_millis(400);
-    Client::new(Options { attempt_timeout, ..Options::new(endpoints) })
+    Client::new(Options { attempt_timeout, ..long_timeouts(endpoints) })
 }
 
 /// One live endpoint is enough, even if it is a follower and the others are down or unresponsive.
@@ -207,7 +208,7 @@ async fn error_distinguishes_a_dead_leader_from_no_leader() {
     let mut fakes = Fakes::start(2);
     let operation_timeout = SHORT_TIMEOUT;
     let client = Client::new(Options { operation_timeout, ..Options::new(fakes.addrs()) });
-    client.kv().put("k", "1").await.unwrap();
+    client.kv().put("k", "1").within(TIME_LIMIT).await.unwrap();
     fakes.kill(1);
     let error = commands::put(&client, "k".into(), "2".into()).await.unwrap_err().to_string();
     assert!(error.contains("redirected to n1, which is unavailable"), "{error}");
@@ -226,7 +227,7 @@ async fn another_cluster_at_the_same_addresses_is_not_used() {
             ..Options::new(fakes.addrs())
         })
     };
-    client("fake").kv().put("k", "1").await.unwrap();
+    client("fake").kv().put("k", "1").within(TIME_LIMIT).await.unwrap();
     let error = commands::put(&client("mine"), "k".into(), "2".into()).await.unwrap_err();
     let ClientError::Failed(failed) = error else { panic!("{error}") };
     let kinds: Vec<_> = failed.reasons.iter().map(|(_, fault)| fault.kind).collect();
@@ -255,17 +256,17 @@ async fn endpoints_of_another_cluster_are_not_read_from() {
     let ours = Fakes::start(2);
     let theirs = Fakes::start(1);
     theirs.world().cluster = "another".into();
-    let client = client([theirs.addr(1), ours.addr(1), ours.addr(2)]);
+    let client = Client::new(long_timeouts([theirs.addr(1), ours.addr(1), ours.addr(2)]));
     ours.world().followers_serve = true;
     for _ in 0..20 {
         let key = raft_kv::Query::Get { key: "k".into() }.encode();
         let format_version = Consistency::Linearizable;
-        let within = Duration::from_secs(2);
-        let found = client.query_from(key, format_version, ReadFrom::Any, within).await.unwrap();
+        let found =
+            client.query_from(key, format_version, ReadFrom::Any, TIME_LIMIT).await.unwrap();
         assert_eq!(found.receipt.attempts, 1);
     }
     assert_eq!((ours.world().reads, theirs.world().reads), (20, 0));
-    client.ready(Duration::from_secs(2)).await.unwrap();
+    client.ready(TIME_LIMIT).await.unwrap();
     assert_eq!(client.strange_endpoints(), [theirs.addr(1)]);
 }
 
@@ -280,7 +281,7 @@ async fn a_silent_member_is_avoided_by_reads_from_any() {
     };
     fakes.world().members.insert(2, silent);
     let client = client([fakes.addr(1)]);
-    client.ready(Duration::from_secs(2)).await.unwrap();
+    client.ready(TIME_LIMIT).await.unwrap();
     let mut attempts = Vec::new();
     for _ in 0..40 {
         let key = raft_kv::Query::Get { key: "k".into() }.encode();

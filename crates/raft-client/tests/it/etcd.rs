@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use std::fs::File;
 use std::future::ready;
 use std::io::{BufReader, Read as _, Write as _};
-use std::net::{TcpListener, TcpStream};
+use std::net::{TcpListener, TcpStream, UdpSocket};
 use std::process::{Child, Command, Output, Stdio};
 use std::sync::{Arc, Mutex};
 
@@ -14,7 +14,7 @@ use prost::Message;
 use raft_api::etcd as wire;
 use serde_json::Value;
 use tempfile::TempDir;
-use test_support::installed;
+use test_support::{admit, installed};
 use tokio::runtime::Runtime;
 use tokio_stream::wrappers::TcpListenerStream;
 use tonic::body::Body;
@@ -46,6 +46,7 @@ type Refusal = (Code, &'static str);
 impl Fake {
     /// Starts the server. It stops when the runtime is dropped.
     fn start(refusal: Option<Refusal>) -> (Self, Runtime, String) {
+        admit();
         let runtime = Runtime::new().unwrap();
         let listener = TcpListener::bind("127.0.0.1:0").unwrap();
         listener.set_nonblocking(true).unwrap();
@@ -171,6 +172,11 @@ where
     Grpc::new(ProstCodec::default()).unary(service_fn(method), call).await
 }
 
+/// The benchmark does not retry a write that times out: its outcome is unknown, and the run fails.
+fn run_with_long_timeout(addr: &str, arguments: &[&str]) -> Output {
+    run(addr, &[&["-t", "1m"], arguments].concat())
+}
+
 /// The fake server cannot delete keys.
 fn run(addr: &str, arguments: &[&str]) -> Output {
     run_and_clean_up(addr, &[&["--keep-keys"], arguments].concat())
@@ -193,7 +199,8 @@ fn stderr(output: &Output) -> String {
 fn report_matches_the_executed_workload() {
     let (fake, _runtime, addr) = Fake::start(None);
     let mix = ["--mix", "put=2,cas=2,get=1", "--keys", "20", "-c", "4", "-n", "1000"];
-    let output = run(&addr, &[&mix[..], &["-o", "json", "--calibrate", "50ms"]].concat());
+    let output =
+        run_with_long_timeout(&addr, &[&mix[..], &["-o", "json", "--calibrate", "50ms"]].concat());
     assert_eq!(output.status.code(), Some(0), "{}", stderr(&output));
     let report: Value = serde_json::from_slice(&output.stdout).unwrap();
     assert_eq!((&report["ok"], &report["load"]["system"]), (&1000.into(), &"etcd".into()));
@@ -295,7 +302,7 @@ fn idle_connections_are_not_pinged() {
     let (_fake, _runtime, addr) = Fake::start(None);
     let (frames, tapped) = tap(&addr);
     let load = ["-c", "4", "--connections", "4", "-r", "1", "-z", "2500ms", "-w", "0s"];
-    let output = run(&tapped, &load);
+    let output = run_with_long_timeout(&tapped, &load);
     assert_eq!(output.status.code(), Some(0), "{}", stderr(&output));
     let frames = frames.lock().unwrap();
     assert!(frames[&SETTINGS] >= 4, "{frames:?}");
@@ -334,7 +341,8 @@ fn check_history(addr: &str, arguments: &[&str]) -> (lin_check::History, lin_che
     let dir = tempfile::tempdir().unwrap();
     let file = dir.path().join("history.jsonl");
     let named = file.display().to_string();
-    let output = run(addr, &[&["-c", "4", "--history", &named][..], arguments].concat());
+    let output =
+        run_with_long_timeout(addr, &[&["-c", "4", "--history", &named][..], arguments].concat());
     assert_eq!(output.status.code(), Some(0), "{}", stderr(&output));
     let history = lin_check::History::read(BufReader::new(File::open(file).unwrap())).unwrap();
     let judgement = lin_check::judge(&history, lin_check::Budget::default());
@@ -374,13 +382,15 @@ struct Etcd {
     child: Child,
     addr: String,
     _dir: TempDir,
+    /// Keeps other tests from taking the ports while etcd starts.
+    _reservations: Vec<UdpSocket>,
 }
 
 impl Etcd {
     /// Returns `None` if etcd is not installed.
     fn start() -> Option<Self> {
         let dir = tempfile::tempdir().unwrap();
-        let (ports, _reservations) = test_support::free_ports(2);
+        let (ports, reservations) = test_support::free_ports(2);
         let url = |port: u16| format!("http://127.0.0.1:{port}");
         let client_url = url(ports[0]);
         let peer_url = url(ports[1]);
@@ -397,7 +407,8 @@ impl Etcd {
         }
         etcd.stdin(Stdio::null()).stdout(Stdio::null()).stderr(Stdio::null());
         let child = etcd.spawn().unwrap();
-        Some(Self { child, addr: format!("127.0.0.1:{}", ports[0]), _dir: dir })
+        let addr = format!("127.0.0.1:{}", ports[0]);
+        Some(Self { child, addr, _dir: dir, _reservations: reservations })
     }
 }
 
@@ -529,7 +540,8 @@ fn connection_error_gives_a_reason_per_endpoint() {
 fn write_once_reads_back_with_linearizable_reads() {
     let (fake, _runtime, addr) = Fake::start(None);
     fake.0.lock().unwrap().stale = Some((BTreeMap::new(), 0));
-    let output = run(&addr, &["--write-once", "--consistency", "stale", "-n", "300", "--json"]);
+    let load = ["--write-once", "--consistency", "stale", "-n", "300", "--json"];
+    let output = run_with_long_timeout(&addr, &load);
     assert_eq!(output.status.code(), Some(0), "{}", stderr(&output));
     let report: Value = serde_json::from_slice(&output.stdout).unwrap();
     assert_eq!(report["verify"]["checked"], 300);

@@ -7,6 +7,7 @@ use raft_api::pb::{Diagnostics, DiskSpace};
 use test_support::Cluster;
 
 use crate::fake::Fakes;
+use crate::tls::{run_until, text};
 
 /// Returns the exit code, and the output after the table.
 fn status(fakes: &Fakes) -> (i32, String) {
@@ -286,11 +287,12 @@ fn node_that_has_applied_nothing_rejects_stale_reads() {
     let mut real = Cluster::started(3);
     let put = real.run_client(&["--timeout", "30s", "put", "k", "v"]);
     assert!(put.status.success(), "{put:?}");
+    // The write needed only two of the nodes, so n1 may still be empty.
+    run_until(&real, &["status"], |output| output.status.success());
     (1..=3).for_each(|id| real.kill(id));
     real.start(1);
-    let up = |printed: &str| printed.contains("1/3 up");
-    let status = || String::from_utf8(real.run_client(&["status"]).stdout).unwrap();
-    let printed = std::iter::repeat_with(status).find(|printed| up(printed)).unwrap();
+    let status = run_until(&real, &["status"], |output| text(output).contains("1/3 up"));
+    let printed = String::from_utf8(status.stdout).unwrap();
     assert!(
         printed.contains("\nn1 has applied nothing since startup, and cannot serve reads"),
         "{printed}"

@@ -7,6 +7,8 @@ use std::net::TcpStream;
 use serde_json::Value;
 use test_support::Cluster;
 
+use crate::tls::run_until;
+
 /// Reads `/status` at this address.
 fn page(address: &str) -> Value {
     let mut stream = TcpStream::connect(address).unwrap();
@@ -22,7 +24,8 @@ fn page(address: &str) -> Value {
 fn status_page_matches_the_client_report() {
     let real = Cluster::started(3);
     assert!(real.run_client(&["--timeout", "50s", "put", "key", "value"]).status.success());
-    let output = real.run_client(&["status", "-o", "json"]);
+    // The write needed only two of the nodes.
+    let output = run_until(&real, &["status", "-o", "json"], |output| output.status.success());
     let report: Value = serde_json::from_slice(&output.stdout).unwrap();
     let file = std::fs::read_to_string(real.config()).unwrap();
     let addresses = file.split("http: ").skip(1).map(|rest| rest.split('}').next().unwrap());

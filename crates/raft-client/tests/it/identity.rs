@@ -1,18 +1,19 @@
 //! Two clusters have the same name. A client uses only the first, and sends nothing to the second.
 
+use std::assert_matches;
 use std::time::Duration;
 
 use assert_cmd::Command;
 use raft_api::pb::MemberRole;
 use raft_sdk::internal::commands;
 use raft_sdk::{Client, ClientError, Consistency, FaultKind, Options, ReadFrom};
-use test_support::SHORT_TIMEOUT;
+use test_support::{SHORT_TIMEOUT, TIME_LIMIT, within};
 
 use crate::fake::{Fakes, mute, nobody};
+use crate::library::long_timeouts;
 
 fn client(endpoints: impl IntoIterator<Item = String>) -> Client {
-    let operation_timeout = Duration::from_secs(2);
-    Client::new(Options { operation_timeout, ..Options::new(endpoints) })
+    Client::new(long_timeouts(endpoints))
 }
 
 /// Nodes 1 to 3 form a cluster, but node 3's host has bootstrapped a separate one. Returns the
@@ -35,6 +36,12 @@ async fn write(client: &Client, key: &str) -> Result<u64, ClientError> {
     commands::put(client, key.to_owned().into(), "v".into())
         .await
         .map(|written| written.receipt.node)
+}
+
+/// For a write that must time out.
+async fn write_briefly(client: &Client) -> Result<(), ClientError> {
+    let command = raft_kv::Command::Delete { key: "k".into() }.encode();
+    client.propose_within(command, SHORT_TIMEOUT).await.map(drop)
 }
 
 #[tokio::test]
@@ -66,7 +73,7 @@ async fn separately_bootstrapped_node_receives_no_requests() {
         assert_eq!(written.unwrap(), 2, "lacks ID: {lacks_id}");
         // Only the other cluster is still responding.
         ours.kill(2);
-        assert!(write(&steady, "k").await.is_err(), "lacks ID: {lacks_id}");
+        assert!(write_briefly(&steady).await.is_err(), "lacks ID: {lacks_id}");
         let world = theirs.world();
         assert_eq!((world.writes.len(), world.reads), (0, 0), "lacks ID: {lacks_id}");
     }
@@ -81,7 +88,7 @@ async fn a_client_waits_for_the_slow_nodes_of_its_cluster() {
         ours.elect(0);
         ours.kill(1);
         ours.world().get_leader_delay = Duration::from_millis(500);
-        assert!(write(&client(addrs), "k").await.is_err(), "lacks ID: {lacks_id}");
+        assert!(write_briefly(&client(addrs)).await.is_err(), "lacks ID: {lacks_id}");
         assert_eq!(theirs.world().writes.len(), 0, "lacks ID: {lacks_id}");
     }
 }
@@ -97,7 +104,7 @@ async fn reads_from_any_member_do_not_reach_another_cluster() {
         for from in [ReadFrom::Any, ReadFrom::Followers] {
             for _ in 0..5 {
                 let client = client(addrs.clone());
-                let within = Duration::from_secs(2);
+                let within = TIME_LIMIT;
                 client.query_from(key.clone(), Consistency::Stale, from, within).await.unwrap();
                 let read = client.query_from(key.clone(), Consistency::Linearizable, from, within);
                 read.await.unwrap();
@@ -117,9 +124,15 @@ async fn without_a_majority_in_one_cluster_nothing_is_sent() {
             fakes.world().lacks_id = lacks_id;
         }
         let addrs: Vec<String> = clusters.iter().flat_map(Fakes::addrs).collect();
-        let error = write(&client(addrs.clone()), "k").await.unwrap_err();
-        let ClientError::Failed(failed) = &error else { panic!("{error}") };
-        assert!(failed.after < Duration::from_secs(1), "retrying cannot help: {error}");
+        // Retrying cannot help. If the client retried even once, it would back off forever.
+        let client = Client::new(Options {
+            operation_timeout: Duration::MAX,
+            backoff_min: Duration::MAX,
+            backoff_max: Duration::MAX,
+            ..long_timeouts(addrs.clone())
+        });
+        let error = within(write(&client, "k")).await.unwrap_err();
+        assert_matches!(error, ClientError::Failed(_));
         let printed = error.to_string();
         assert!(printed.contains("3 different clusters"), "{printed}");
         assert!(addrs.iter().all(|addr| printed.contains(addr)), "{printed}");
@@ -179,14 +192,11 @@ async fn a_cluster_that_was_shrunk_works_with_an_old_file() {
 async fn a_client_stays_with_its_cluster() {
     let mut ours = Fakes::start(2);
     let theirs = Fakes::start_with_ids(1..=1);
-    let client = Client::new(Options {
-        operation_timeout: SHORT_TIMEOUT,
-        ..Options::new([ours.addr(1), ours.addr(2), theirs.addr(1)])
-    });
+    let client = client([ours.addr(1), ours.addr(2), theirs.addr(1)]);
     assert_eq!(write(&client, "k").await.unwrap(), 1);
     ours.kill(1);
     ours.kill(2);
-    let error = write(&client, "k").await.unwrap_err();
+    let error = write_briefly(&client).await.unwrap_err();
     // Whether the outcome is unknown depends on when the client notices the broken connection.
     let reasons = error.reasons();
     let kinds: Vec<FaultKind> = reasons.iter().map(|(_, fault)| fault.kind).collect();

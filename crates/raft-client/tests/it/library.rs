@@ -1,8 +1,18 @@
-//! Connects the client library to a cluster of real servers.
+//! Sets up the client library for tests.
 
 use raft_config::ClusterSpec;
 use raft_sdk::{Client, Keys, Options};
 use test_support::{Cluster, TIME_LIMIT};
+
+/// Options for a test in which no timeout should expire, not even that of an attempt.
+pub(crate) fn long_timeouts(endpoints: impl IntoIterator<Item = String>) -> Options {
+    Options {
+        operation_timeout: TIME_LIMIT,
+        attempt_timeout: TIME_LIMIT / 2,
+        connect_timeout: TIME_LIMIT / 4,
+        ..Options::new(endpoints)
+    }
+}
 
 /// Creates a client with a long timeout and waits until the cluster is serving requests.
 pub(crate) async fn library_client(cluster: &Cluster) -> Client {

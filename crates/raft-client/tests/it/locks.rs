@@ -23,9 +23,9 @@ async fn until_queue_has(client: &Client, keys: u64) {
 
 /// Starts a script under the lock and waits for its first line. The output reaches EOF when all its
 /// processes have exited.
-fn hold(real: &Cluster, ttl: &str, script: &str) -> (Child, BufReader<ChildStdout>) {
-    let mut command =
-        real.client(&["--timeout", "2s", "lock", "job", "--ttl", ttl, "--", "sh", "-c", script]);
+fn hold(real: &Cluster, options: &str, script: &str) -> (Child, BufReader<ChildStdout>) {
+    let mut command = real.client(&["lock", "job"]);
+    command.args(options.split(' ')).args(["--", "sh", "-c", script]);
     let mut child = command.stdout(Stdio::piped()).stderr(captured_stderr()).spawn().unwrap();
     let mut output = BufReader::new(child.stdout.take().unwrap());
     assert_ne!(output.read_line(&mut String::new()).unwrap(), 0);
@@ -79,7 +79,7 @@ async fn lock_command_forwards_signals_and_the_exit_code() {
     let client = library_client(&real).await;
     let script =
         "trap 'echo first >> order; exit 42' TERM; echo $RAFT_LOCK_REVISION; sleep 600 & wait";
-    let (mut first, _output) = hold(&real, "1h", script);
+    let (mut first, _output) = hold(&real, "--ttl 1h", script);
     let contender = |script| {
         real.client(&["lock", "job", "--ttl", "1h", "--", "sh", "-c", script]).spawn().unwrap()
     };
@@ -112,7 +112,7 @@ async fn until_all_have_exited(mut output: BufReader<ChildStdout>) {
 async fn job_dies_with_a_killed_holder() {
     let real = Cluster::started(1);
     library_client(&real).await;
-    let (mut holder, output) = hold(&real, "1h", STUBBORN);
+    let (mut holder, output) = hold(&real, "--ttl 1h", STUBBORN);
     holder.kill().unwrap();
     holder.wait().unwrap();
     until_all_have_exited(output).await;
@@ -122,7 +122,7 @@ async fn job_dies_with_a_killed_holder() {
 async fn job_dies_with_a_killed_watchdog() {
     let real = Cluster::started(1);
     let client = library_client(&real).await;
-    let (mut holder, output) = hold(&real, "1h", "sleep 600 & echo; kill -KILL $PPID; wait");
+    let (mut holder, output) = hold(&real, "--ttl 1h", "sleep 600 & echo; kill -KILL $PPID; wait");
     until_all_have_exited(output).await;
     assert!(!holder.wait().unwrap().success());
     until_queue_has(&client, 0).await;
@@ -132,7 +132,7 @@ async fn job_dies_with_a_killed_watchdog() {
 async fn job_of_a_suspended_holder_ends_before_the_next_one_starts() {
     let real = Cluster::started(1);
     let client = library_client(&real).await;
-    let (mut holder, _output) = hold(&real, "3s", "sleep 600 & echo $! > pid; echo; wait");
+    let (mut holder, _output) = hold(&real, "--ttl 3s", "sleep 600 & echo $! > pid; echo; wait");
     let pid = std::fs::read_to_string(real.path("pid")).unwrap();
     signal(&holder, Signal::SIGSTOP);
     let _next = client.kv().lock("job", LONG).await.unwrap();
@@ -155,7 +155,8 @@ async fn job_reads_the_terminal_and_receives_ctrl_c() {
     let real = Cluster::started(1);
     library_client(&real).await;
     let script = "trap 'exit 42' INT; read name; echo \"hello $name\"; while :; do sleep 0.1; done";
-    let mut terminal = Terminal::start(&real, &["lock", "job", "--", "sh", "-c", script], [80, 24]);
+    let arguments = ["lock", "job", "--ttl", "1h", "--", "sh", "-c", script];
+    let mut terminal = Terminal::start(&real, &arguments, [80, 24]);
     terminal.press(b"you\n");
     terminal.await_text("hello you");
     terminal.press(b"\x03");
@@ -179,7 +180,7 @@ async fn holder_without_quorum_kills_its_command_before_lease_expiry() {
     let mut real = Cluster::started(3);
     let leader = library_client(&real).await.get_leader().await.unwrap().node;
     let (mut holder, mut output) =
-        hold(&real, "4s", "trap '' TERM; (setsid sleep 600 &); echo; sleep 600");
+        hold(&real, "--ttl 4s --timeout 2s", "trap '' TERM; (setsid sleep 600 &); echo; sleep 600");
     for follower in (1..=3).filter(|&node| node != leader) {
         real.kill(follower);
     }

@@ -6,17 +6,17 @@ use raft_api::pb::{MemberRole as Wire, Refusal, SetConfigurationRequest};
 use raft_sdk::internal::commands;
 use raft_sdk::{
     ChangeError, Client, Configuration, Edit, FailedKind, Member, MemberRole, MembershipChange,
-    Options, Refused, edited,
+    Refused, edited,
 };
+use test_support::until;
 
 use crate::fake::{Fakes, World};
+use crate::library::long_timeouts;
 
 const LONG: Duration = Duration::from_mins(1);
 
-/// Creates a client that quickly detects an unresponsive node.
 fn client(endpoints: impl IntoIterator<Item = String>) -> Client {
-    let attempt_timeout = Duration::from_millis(400);
-    Client::new(Options { attempt_timeout, ..Options::new(endpoints) })
+    Client::new(long_timeouts(endpoints))
 }
 
 /// Starts three members, and node 4 as a non-member.
@@ -254,8 +254,7 @@ async fn writer_learns_new_members() {
 async fn former_members_lead_to_the_current_ones() {
     let mut fakes = Fakes::start(3);
     fakes.start_node(4);
-    let operation_timeout = Duration::from_secs(1);
-    let client = Client::new(Options { operation_timeout, ..Options::new([fakes.addr(1)]) });
+    let client = client([fakes.addr(1)]);
     client.kv().put("k", "1").await.unwrap();
     {
         let mut world = fakes.world();
@@ -277,10 +276,5 @@ async fn former_members_lead_to_the_current_ones() {
         client.kv().put("k", "3").await.unwrap();
         client.status_all().await.iter().any(|node| node.addr == fakes.addr(4))
     };
-    let listed = async {
-        while !is_listed().await {
-            tokio::time::sleep(Duration::from_millis(10)).await;
-        }
-    };
-    tokio::time::timeout(Duration::from_secs(10), listed).await.expect("n4 is listed in time");
+    until("n4 to be listed", is_listed).await;
 }

@@ -7,16 +7,13 @@ use futures_util::future::join_all;
 use raft_api::pb::Refusal;
 use raft_sdk::internal::commands;
 use raft_sdk::{Client, ClientError, FaultKind, Options};
-use test_support::TIME_LIMIT;
 
 use crate::fake::{Act, Fakes};
+use crate::library::long_timeouts;
 
+/// An attempt that timed out would have an unknown outcome, and would be retried.
 fn client(fakes: &Fakes) -> Client {
-    Client::new(Options {
-        attempt_timeout: Duration::from_millis(300),
-        pipelined: true,
-        ..Options::new([fakes.addr(1)])
-    })
+    Client::new(Options { pipelined: true, ..long_timeouts([fakes.addr(1)]) })
 }
 
 async fn put(client: &Client, key: u64) -> Result<raft_sdk::Receipt, ClientError> {
@@ -48,12 +45,7 @@ async fn stream_concurrent_writes_apply_once() {
 #[tokio::test]
 async fn stream_unaccepted_writes_are_sent_again() {
     let fakes = Fakes::start(2);
-    // An attempt that timed out would have an unknown outcome.
-    let client = Client::new(Options {
-        attempt_timeout: TIME_LIMIT,
-        operation_timeout: TIME_LIMIT,
-        ..client(&fakes).options().clone()
-    });
+    let client = client(&fakes);
     put(&client, 0).await.unwrap();
     fakes.elect(2);
     let receipts = join_all((1..=50).map(|key| put(&client, key))).await;

@@ -5,14 +5,15 @@ use std::collections::BTreeSet;
 use std::fs::{self, File};
 use std::net::TcpListener;
 use std::process::{Command, Output, Stdio};
-use std::time::Duration;
 
 use nix::sys::signal::{Signal, kill};
 use nix::unistd::Pid;
 use raft_api::pb::FoundRequest;
-use raft_sdk::{Client, FaultKind, MemberRole, Options};
+use raft_sdk::{Client, FaultKind, MemberRole};
 use serde_json::{Value, json};
 use test_support::{Cluster, KillOnDrop, finish, output, server, until};
+
+use crate::library::long_timeouts;
 
 /// The exit code for a timeout.
 const TIMED_OUT: i32 = 124;
@@ -119,7 +120,7 @@ impl Joiners {
     }
 
     pub(crate) fn client(&self) -> Client {
-        Client::new(Options::new(self.cluster.running().map(|id| self.addr(id))))
+        Client::new(long_timeouts(self.cluster.running().map(|id| self.addr(id))))
     }
 
     pub(crate) async fn voters(&self) -> Vec<u64> {
@@ -209,10 +210,7 @@ async fn node_rejects_a_bootstrap_that_may_have_missed_a_cluster() {
     let second = joiners.identity(2).await.incarnation;
     let found = async |id, incarnation, nodes: &[u64]| {
         let request = FoundRequest { incarnation, empty_nodes: nodes.to_vec() };
-        let client = Client::new(Options {
-            attempt_timeout: Duration::from_mins(1),
-            ..Options::new([joiners.addr(id)])
-        });
+        let client = Client::new(long_timeouts([joiners.addr(id)]));
         client.found(&joiners.addr(id), request).await.map_err(|fault| fault.detail)
     };
     for (id, incarnation, nodes, reason) in [

@@ -14,6 +14,7 @@ use tonic::transport::server::TcpIncoming;
 use tower::{ServiceExt as _, service_fn};
 
 use crate::fake::{Act, Fakes, mute, nobody};
+use crate::library::long_timeouts;
 
 fn options(endpoint: String) -> Options {
     Options { operation_timeout: TIME_LIMIT, ..Options::new([endpoint]) }
@@ -93,7 +94,7 @@ async fn the_client_returns_to_a_leader_that_it_reaches() {
 #[tokio::test]
 async fn a_failover_uses_no_relay() {
     let mut fakes = forwarding(2);
-    let client = Client::new(options(fakes.addr(1)));
+    let client = Client::new(long_timeouts([fakes.addr(1)]));
     client.kv().put("k", "1").await.unwrap();
     fakes.kill(1);
     let command = raft_kv::Command::Delete { key: "k".into() }.encode();
@@ -149,7 +150,7 @@ async fn a_load_balancer_serves_all_requests() {
         fakes.world().followers_serve = forwards;
         let targets = (1..).zip(&hidden).map(|(id, (_, refusing))| hide(&fakes, id, refusing));
         let (_balancer, addr) = balancer(targets.collect()).await;
-        let client = Client::new(Options { connections: 2, ..options(addr) });
+        let client = Client::new(Options { connections: 2, ..long_timeouts([addr]) });
         for leader in [3, 2, 1] {
             let transferred = client.transfer_leadership(Some(leader), TIME_LIMIT).await.unwrap();
             assert_eq!(transferred.to.node, leader);

@@ -36,6 +36,7 @@ impl Terminal {
         let mut command = Command::new("setsid");
         command.args(["--ctty", "--wait"]).arg(client.get_program()).args(client.get_args());
         command.current_dir(real.dir.path());
+        command.envs(client.get_envs().filter_map(|(name, value)| Some((name, value?))));
         let end = || Stdio::from(inside.try_clone().unwrap());
         command.stdin(end()).stdout(end()).stderr(end());
         let child = command.spawn().unwrap();

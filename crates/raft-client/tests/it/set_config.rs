@@ -1,7 +1,7 @@
 //! The `set-config` command: arguments, output, errors and hints.
 
 use std::io::{BufRead as _, BufReader};
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use assert_cmd::Command;
 use raft_api::pb::{MemberRole as Wire, Refusal};
@@ -75,11 +75,15 @@ fn set_config_shows_and_applies_the_differences() {
     assert_eq!(dry, (0, format!("{difference}dry run: nothing was changed\n"), String::new()));
     assert_eq!(fakes.world().changes, []);
 
+    let start = Instant::now();
     let (code, out, err) = run(&fakes, &[&command[..], &["--wait"]].concat());
+    let elapsed = start.elapsed().as_secs_f64();
     assert_eq!((code, &*err), (0, ""), "{out}");
     assert!(out.starts_with(difference), "{out}");
     assert!(out.contains("\nn3    learner  127.0.0.1:"), "{out}");
-    assert!(out.contains("\nchanged in 0.") && out.contains(" s   term 1\n"), "{out}");
+    let (_, took) = out.split_once("\nchanged in ").expect(&out);
+    let whole_seconds: f64 = took.split_once('.').expect(&out).0.parse().expect(&out);
+    assert!(whole_seconds <= elapsed.round() && out.contains(" s   term 1\n"), "{out}");
     assert!(
         out.ends_with("\nall voters and new members have applied all entries up to index 0\n"),
         "{out}"

@@ -257,6 +257,8 @@ fn client_with_only_a_ca_checks_the_host() {
     let output = real.run_client(&["--cert", "secret", "get", "k"]);
     assert!(output.status.success(), "{}", text(&output));
 
+    // The other two nodes may have served the requests so far.
+    real.wait_for_log(1, "ready");
     let other_host = real.client_address(1).replace("127.0.0.1", "localhost");
     let rejected =
         real.run_client(&["--cert", "certs/ca.crt", "--endpoints", &other_host, "status"]);

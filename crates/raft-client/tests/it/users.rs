@@ -33,6 +33,7 @@ fn a_space_around_the_password_gets_a_warning() {
 #[test]
 fn password_comes_from_an_option_a_variable_or_a_file_and_is_never_shown() {
     let real = with_root("s3:cret\r\n");
+    run_until(&real, &["status"], |output| output.status.success());
     for (script, code, expected) in [
         ("raft-client --user root:s3:cret put a 2", 0, "index"),
         ("raft-client --user root --password-file root.txt get a", 0, "2"),
