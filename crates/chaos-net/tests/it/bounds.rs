@@ -8,7 +8,6 @@ use test_support::{until, within};
 use tokio::io::AsyncWriteExt;
 use tokio::net::TcpStream;
 use tokio::runtime::Handle;
-use tokio::time::timeout;
 
 use crate::support::{Fixture, LINK, assert_delivers, assert_reset, is_refused, read_to_eof};
 
@@ -17,14 +16,11 @@ use crate::support::{Fixture, LINK, assert_delivers, assert_reset, is_refused, r
 async fn unread_bytes_are_bounded() {
     let fixture = Fixture::new().await;
     let (mut client, mut target) = fixture.connect().await;
-    let chunk = vec![7; 64 * 1024];
     for shape in
         [Shape::clear(), Shape::hang(), Shape::late(Duration::from_mins(1), Duration::ZERO)]
     {
         fixture.shape(shape).await;
-        for stream in [&mut client, &mut target] {
-            while timeout(Duration::from_millis(200), stream.write_all(&chunk)).await.is_ok() {}
-        }
+        fixture.fill(&mut [&mut client, &mut target]).await;
         assert_eq!(fixture.counters().bytes_held_now, 2 * HELD_MAX as u64);
     }
 }

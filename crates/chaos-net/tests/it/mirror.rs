@@ -1,13 +1,11 @@
 //! A link mirrors its target, so that clients observe the target's true state.
 
 use std::assert_matches;
-use std::time::Duration;
 
 use chaos_net::{Net, NetError, Shape};
 use test_support::{until, within};
 use tokio::io::AsyncWriteExt;
 use tokio::net::TcpStream;
-use tokio::time::timeout;
 
 use crate::support::{
     Fixture, LINK, assert_delivers, assert_receives, assert_reset, assert_silent, is_refused,
@@ -116,8 +114,7 @@ async fn resets_stay_resets() {
 async fn reset_overtakes_unread_bytes() {
     let fixture = Fixture::new().await;
     let (mut client, mut target) = fixture.connect().await;
-    let chunk = vec![7; 64 * 1024];
-    while timeout(Duration::from_millis(200), client.write_all(&chunk)).await.is_ok() {}
+    fixture.fill(&mut [&mut client]).await;
     assert_eq!(fixture.counters().bytes_held_now, chaos_net::HELD_MAX as u64);
     client.set_zero_linger().unwrap();
     drop(client);

@@ -208,13 +208,14 @@ async fn run(seed: u64) -> (usize, u64) {
 async fn received_bytes_are_a_prefix_of_sent_bytes() {
     let mut connections = 0;
     let mut received = 0;
-    for seed in 0..8 {
+    // A run has a fixed duration, so a slow machine needs more runs for the same traffic.
+    for seed in 0..100 {
         let (more, bytes) = run(seed).await;
         connections += more;
         received += bytes;
+        if seed >= 7 && connections > 50 && received > 1_000_000 {
+            return;
+        }
     }
-    assert!(
-        connections > 50 && received > 1_000_000,
-        "only {connections} connections and {received} bytes"
-    );
+    panic!("only {connections} connections and {received} bytes");
 }

@@ -5,8 +5,8 @@ use std::io::{self, ErrorKind};
 use std::net::SocketAddr;
 use std::time::Duration;
 
-use chaos_net::{Counters, Link, Net, Shape};
-use test_support::within;
+use chaos_net::{Counters, HELD_MAX, Link, Net, Shape};
+use test_support::{until, within};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::{TcpListener, TcpSocket, TcpStream};
 use tokio::time::{sleep, timeout};
@@ -77,6 +77,21 @@ impl Fixture {
         // one.
         kept.retain(|stream| stream.peer_addr().is_ok());
         stream
+    }
+
+    /// Writes to these streams until the link's buffers for them are full, and all writes block.
+    pub(crate) async fn fill(&self, streams: &mut [&mut TcpStream]) {
+        let chunk = vec![7; 64 * 1024];
+        let capacity = (streams.len() * HELD_MAX) as u64;
+        let blocked = Duration::from_millis(200);
+        // A write also times out if this process stalls before the link has read anything.
+        until("the link's buffers to fill up", async || {
+            for stream in &mut *streams {
+                while timeout(blocked, stream.write_all(&chunk)).await.is_ok() {}
+            }
+            capacity <= self.counters().bytes_held_now
+        })
+        .await;
     }
 
     /// Closes the target's port and its idle connections.
