@@ -389,6 +389,7 @@ fn command_dashboard_and_benchmark_agree_on_failover_time() {
     next(&mut stream, |event| event["kind"] == "ready");
     bench.arg("-f").arg(cluster.config());
     bench.args(["bench", "-c", "4", "-z", "2m", "--no-files", "--json"]);
+    bench.args(["--wait", "1m", "--op-deadline", "1m"]);
     let bench = bench.stdout(Stdio::piped()).stderr(Stdio::null()).spawn().unwrap();
     next(&mut stream, |event| event["ok"].as_u64() > Some(0));
 

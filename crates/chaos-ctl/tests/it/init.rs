@@ -4,7 +4,7 @@ use std::fs;
 use std::path::Path;
 
 use raft_config::ClusterSpec;
-use test_support::{built, has_python};
+use test_support::{admit, built, has_python};
 
 use super::tools::{rejected, succeed};
 
@@ -50,6 +50,7 @@ fn new_system_passes_check_system() {
         return;
     }
     built("raft-client");
+    admit();
     let checked = succeed(dir.path(), &["check-system", "my-db.yaml"]);
     assert!(checked.contains("put and get work"), "{checked}");
 }

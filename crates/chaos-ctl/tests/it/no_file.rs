@@ -9,12 +9,14 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use nix::sys::signal::Signal;
 use raft_config::ClusterSpec;
-use test_support::{KillOnDrop, built, finish, signal, text, wait_for};
+use test_support::{KillOnDrop, admit, built, finish, signal, text, wait_for};
 
 /// These clusters use the default ports if they are free, so only one test at a time may start
 /// them.
 pub(super) fn default_ports() -> MutexGuard<'static, ()> {
     static PORTS: Mutex<()> = Mutex::new(());
+    // Otherwise the holder could wait for an admitted test that waits for the ports.
+    admit();
     PORTS.lock().unwrap_or_else(PoisonError::into_inner)
 }
 

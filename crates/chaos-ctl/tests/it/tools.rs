@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
 use serde_json::{Value, json};
-use test_support::{Cluster, built, finish, output, text, wait_for};
+use test_support::{Cluster, admit, built, finish, output, text, wait_for};
 
 use super::control::by_name;
 use super::schema;
@@ -269,6 +269,7 @@ fn a_cluster_with_an_invalid_name_creates_no_directory() {
 /// kept, and `--fresh` must start from scratch.
 #[test]
 fn cluster_file_is_optional() {
+    admit();
     let dir = tempfile::tempdir().unwrap();
     let binary = built("raft-server");
     let server = binary.to_str().unwrap();
@@ -276,7 +277,13 @@ fn cluster_file_is_optional() {
     let up = succeed(dir.path(), &["up", "--nodes", "3", "-d", "--wait", "--bin", server]);
     assert!(up.contains("cluster local, 3 nodes"), "{up}");
     let outcome = std::panic::catch_unwind(|| {
-        assert!(succeed(dir.path(), &["status"]).contains(" leads (term "));
+        // With the default election timeout, a busy machine can depose the leader at any time.
+        let status = wait_for("a healthy cluster", || {
+            let status = run_in(dir.path(), &["status"]);
+            if status.status.success() { Ok(status) } else { Err(status) }
+        });
+        assert!(text(&status.stdout).contains(" leads (term "), "{status:?}");
+        assert_eq!(text(&status.stderr), "");
         let live = succeed(dir.path(), &["clean", "--yes"]);
         assert!(
             live.contains("kept: in use by process ") && live.ends_with("removed 0, 0 B\n"),
