@@ -373,7 +373,7 @@ fn split_vote_does_not_recur_on_slow_links() {
 
 /// The number of elections until a new cluster has committed a write.
 fn elections_to_bootstrap(seed: u64, nodes: u64, delay: Duration, sync: Duration) -> u64 {
-    let mut world = World { delay, sync, ..World::bootstrapping(seed, nodes) };
+    let mut world = World { sync, delay, ..World::bootstrapping(seed, nodes) };
     while world.last_write == Instant(0) {
         assert!(world.now < Instant(60_000_000), "{nodes} nodes, {delay:?}, seed {seed}: no write");
         world.run_until(world.now.after(ms(100)));
