@@ -22,8 +22,8 @@ thread_local! {
 /// Waits until the machine has CPU time for this test, or until the other admitted tests have
 /// finished. Only a test's first call waits.
 ///
-/// [`free_ports`](crate::free_ports), `Cluster` and [`Permit`] call this. A test that starts servers
-/// in another way calls it first, on its own thread.
+/// [`free_ports`](crate::free_ports), `Cluster` and [`Permit`] call this. A test that starts
+/// servers in another way calls it first, on its own thread.
 pub fn admit() {
     ADMISSION.with(|admission| _ = LazyCell::force(admission));
 }
