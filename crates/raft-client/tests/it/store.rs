@@ -12,7 +12,7 @@ use raft_sdk::{
 };
 use test_support::Cluster;
 
-use crate::library::{library_client, long_timeouts};
+use crate::library::library_client;
 
 async fn leader(client: &Client) -> u64 {
     commands::put(client, "probe".into(), "".into()).await.unwrap().receipt.leader
@@ -104,9 +104,7 @@ async fn concurrent_reads_get_their_own_values() {
 #[tokio::test]
 async fn oversized_write_fails_as_too_large() {
     let real = Cluster::started(1);
-    library_client(&real).await;
-    // If an attempt timed out during the upload, the outcome would be unknown.
-    let client = Client::new(long_timeouts([real.client_address(1)]));
+    let client = library_client(&real).await;
     for bytes in [5 << 20, raft_api::pb::COMMAND_BYTES_MAX] {
         let error = client.propose(vec![0; bytes].into()).await.unwrap_err();
         let ClientError::Failed(failed) = error else { panic!("{bytes} bytes: {error}") };
