@@ -10,6 +10,8 @@ use raft_sdk::{Client, Keys, Kv, Lock, Options, StoreError};
 use test_support::{Cluster, TIME_LIMIT, until};
 use tokio::task::JoinSet;
 
+use crate::scrape::Scrape;
+
 /// A TTL that does not elapse during a test.
 const LONG_TTL: Duration = Duration::from_hours(1);
 
@@ -25,15 +27,23 @@ async fn connect(cluster: &Cluster) -> Kv {
     Client::new(options(cluster)).connect().await.unwrap().kv()
 }
 
-/// Starts to wait for a lock, and returns once the waiter is in the queue.
+/// Starts to wait for a lock, and returns once the waiter is in the queue. It then watches its own
+/// key and its predecessor's, and has no write in flight.
 pub(crate) async fn spawn_waiter(
+    cluster: &Cluster,
     kv: &Kv,
     name: &str,
     ttl: Duration,
 ) -> impl Future<Output = Result<Lock, StoreError>> + use<> {
-    let queued = async || kv.count(Keys::prefix(name)).within(TIME_LIMIT).await.unwrap();
-    let before = queued().await;
+    let watchers = async || {
+        let mut total = 0.0;
+        for id in cluster.running() {
+            total += Scrape::of(cluster, id).await.value("raft_watchers", &[]);
+        }
+        total
+    };
+    let before = watchers().await;
     let mut waiter = JoinSet::from_iter([kv.lock(name, ttl)]);
-    until("a waiter in the queue", async || queued().await > before).await;
+    until("a waiter in the queue", async || watchers().await >= before + 2.0).await;
     async move { waiter.join_next().await.unwrap().unwrap() }
 }

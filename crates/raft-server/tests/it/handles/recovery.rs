@@ -15,7 +15,7 @@ async fn long_outage_ends_a_lock_but_not_a_lease_or_a_waiter() {
     let mut cluster = Cluster::started(1);
     let kv = connect(&cluster).await;
     let holder = kv.lock("lock", SHORT_TTL).await.unwrap();
-    let waiter = spawn_waiter(&kv, "lock", SHORT_TTL).await;
+    let waiter = spawn_waiter(&cluster, &kv, "lock", SHORT_TTL).await;
     let lease = kv.lease(SHORT_TTL).await.unwrap();
     kv.put_with_lease("service", "", lease.id()).await.unwrap();
     let before = kv.read(Keys::all()).await.unwrap().revision;
@@ -45,7 +45,7 @@ async fn paused_waiter_rejoins_the_queue_with_a_new_lease() {
     let cluster = Cluster::started(1);
     let kv = connect(&cluster).await;
     let holder = kv.lock("lock", LONG_TTL).await.unwrap();
-    let waiter = spawn_waiter(&kv, "lock", SHORT_TTL).await;
+    let waiter = spawn_waiter(&cluster, &kv, "lock", SHORT_TTL).await;
     // This blocks the test's only runtime thread, and thus the renewals.
     test_support::wait_for("the waiter's lease to expire", || {
         cluster.run_client(&["get", "--prefix", "lock/", "--count"]).stdout == b"1\n"
@@ -86,7 +86,7 @@ async fn restore_ends_every_handle() {
     let mut mirror = kv.mirror(Keys::one("k")).await.unwrap();
     let lease = kv.lease(SHORT_TTL).await.unwrap();
     let holder = kv.lock("lock", LONG_TTL).await.unwrap();
-    let waiter = spawn_waiter(&kv, "lock", SHORT_TTL).await;
+    let waiter = spawn_waiter(&cluster, &kv, "lock", SHORT_TTL).await;
 
     assert!(cluster.run_client(&["backup", "saved"]).status.success());
     cluster.kill(1);
@@ -126,7 +126,7 @@ async fn only_the_current_leader_can_proclaim() {
     let cluster = Cluster::started(1);
     let kv = connect(&cluster).await;
     let leader = kv.campaign("election", "old", LONG_TTL).await.unwrap();
-    let waiter = spawn_waiter(&kv, "election", LONG_TTL).await;
+    let waiter = spawn_waiter(&cluster, &kv, "election", LONG_TTL).await;
     leader.proclaim("new").await.unwrap();
     let elected = kv.elected("election").await.unwrap().unwrap();
     assert_eq!((elected.value, elected.lease), ("new".into(), Some(leader.keep_alive().id())));

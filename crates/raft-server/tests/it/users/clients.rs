@@ -155,7 +155,7 @@ async fn handles_report_a_revoked_permission() {
     let mut watch = kv.watch(Keys::one("web/k")).await.unwrap();
     let mut mirror = kv.mirror(Keys::one("web/k")).await.unwrap();
     let holder = kv.lock("web/lock", TIME_LIMIT).await.unwrap();
-    let waiter = spawn_waiter(&kv, "web/lock", TIME_LIMIT).await;
+    let waiter = spawn_waiter(&cluster, &kv, "web/lock", TIME_LIMIT).await;
     let lease = kv.lease(SHORT_TTL).await.unwrap();
     kv.put_with_lease("web/service", "", lease.id()).await.unwrap();
 
@@ -178,7 +178,7 @@ async fn handles_continue_after_authentication_is_disabled() {
     let kv = client(&cluster, Some(Login::new("web", PASSWORD))).kv();
     let mut mirror = kv.mirror(Keys::one("web/k")).await.unwrap();
     let holder = kv.lock("web/lock", SHORT_TTL).await.unwrap();
-    let waiter = spawn_waiter(&kv, "web/lock", TIME_LIMIT).await;
+    let waiter = spawn_waiter(&cluster, &kv, "web/lock", TIME_LIMIT).await;
 
     root.call("Auth/AuthDisable", ()).await.unwrap();
     Caller::at(&cluster, 1).await.call("Auth/UserDelete", "web".to_owned()).await.unwrap();
@@ -197,7 +197,7 @@ async fn lock_survives_a_password_rotation() {
     fs::write(&file, PASSWORD).unwrap();
     let kv = client(&cluster, Some(Login::from_file("web", &file).unwrap())).kv();
     let holder = kv.lock("web/lock", TIME_LIMIT).await.unwrap();
-    let waiter = spawn_waiter(&kv, "web/lock", TIME_LIMIT).await;
+    let waiter = spawn_waiter(&cluster, &kv, "web/lock", TIME_LIMIT).await;
     let mut watch = kv.watch(Keys::one("web/k")).await.unwrap();
 
     root.call("Auth/UserChangePassword", role_request("web", "new")).await.unwrap();
