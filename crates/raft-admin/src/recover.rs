@@ -15,7 +15,7 @@ use raft_config::{ClusterSpec, NodeConfig};
 use raft_core::{Incarnation, Membership, NodeId};
 use raft_replica::{
     Disk, DiskError, ForceNewClusterError, ForcedNewCluster, NewCluster, ReadOnlyDisk, RealDisk,
-    StorageError, inspect,
+    RevisionBump, StorageError, inspect,
 };
 
 use crate::error::{RecoveryError, ServerError};
@@ -60,7 +60,7 @@ pub fn recover(
     };
     let member = first_member(config, NodeId(node))?;
     let in_place = is_same_dir(&member.data_dir, &data_dir);
-    let new = new_cluster(config, member);
+    let new = new_cluster(config, member, RevisionBump::to_now());
     let read_only: Arc<dyn Disk> = Arc::new(ReadOnlyDisk);
     let fill = |staging_dir: &Path| {
         Ok(server.force_new_cluster((&read_only, &data_dir), (&disk, staging_dir), new)?)
@@ -127,7 +127,11 @@ fn first_member(config: &ClusterSpec, id: NodeId) -> Result<&NodeConfig, Recover
 }
 
 /// The settings for a new cluster whose only member is `member`.
-fn new_cluster(config: &ClusterSpec, member: &NodeConfig) -> NewCluster {
+fn new_cluster(
+    config: &ClusterSpec,
+    member: &NodeConfig,
+    revision_bump: RevisionBump,
+) -> NewCluster {
     NewCluster {
         cluster: config.cluster_id(),
         name: config.name.clone(),
@@ -135,6 +139,7 @@ fn new_cluster(config: &ClusterSpec, member: &NodeConfig) -> NewCluster {
         incarnation: Incarnation(rand::random()),
         segment_bytes: crate::start::segment_bytes(config, member),
         memory_budget: LimitPolicy::new(config, member).resolve().budget,
+        revision_bump,
     }
 }
 

@@ -87,7 +87,6 @@ pub trait Server {
         from: (&dyn Disk, &Path),
         into: (&Arc<dyn Disk>, &Path),
         node: (NodeId, NewCluster),
-        revision_bump: i64,
     ) -> Result<ForcedNewCluster, BackupError>;
 }
 

@@ -23,14 +23,11 @@ use crate::identity::Identity;
 use crate::inspection::{Inspection, inspect};
 use crate::machine_name;
 use crate::random::mix;
+use crate::revision_bump::RevisionBump;
 use crate::snapshot::SnapshotStore;
 use crate::state::State;
 use crate::state_machine::{MachineLimits, StateMachine};
 use crate::wal::Wal;
-
-/// The default revision bump after a restore or recovery. Clients may have seen revisions newer
-/// than the restored data, and those must not be reused for different changes.
-pub const REVISION_BUMP: i64 = 1_000_000_000;
 
 /// Settings of the new cluster.
 #[derive(Clone, Debug)]
@@ -47,6 +44,8 @@ pub struct NewCluster {
     pub segment_bytes: u64,
     /// The node's memory budget in bytes, which limits the history that it takes over.
     pub memory_budget: u64,
+    /// How far the revision jumps, if the state machine has revisions.
+    pub revision_bump: RevisionBump,
 }
 
 /// A summary of the data carried over to the new cluster.
@@ -117,7 +116,7 @@ pub fn force_new_cluster<S: StateMachine>(
     }
     let state = replay(&old, source_disk, from, empty)?;
     let term = old.log.hard_state.term;
-    create_cluster(state, (disk, into), identity.node, new, BTreeMap::new(), term, REVISION_BUMP)
+    create_cluster(state, (disk, into), identity.node, new, BTreeMap::new(), term)
 }
 
 /// Returns the state machine that [`force_new_cluster`] would start from, and the last entry that
@@ -167,13 +166,13 @@ pub(crate) fn create_cluster<S: StateMachine>(
     new: NewCluster,
     learners: BTreeMap<NodeId, Bytes>,
     term: Term,
-    revision_bump: i64,
 ) -> Result<ForcedNewCluster, ForceNewClusterError> {
     // Clear the old cluster ID, so that `set_format_version` assigns a new one. Otherwise, old
     // clients and nodes would mistake the new cluster for theirs.
     state.cluster_id = 0;
     state.set_format_version(FORMAT_VERSION_MAX, mix(new.incarnation.0).max(1));
-    state.machine.on_new_cluster(state.cluster_id, revision_bump);
+    let skipped = new.revision_bump.count(state.machine.revision().unwrap_or(0));
+    state.machine.on_new_cluster(state.cluster_id, skipped);
 
     let member = Member { contact: new.contact.clone(), ..Member::default() };
     // The recorded incarnation binds the member to this data directory. Older directories with the

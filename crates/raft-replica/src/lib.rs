@@ -49,6 +49,7 @@ mod recording;
 mod replica;
 mod request;
 mod restore;
+mod revision_bump;
 mod scrub;
 mod sessions;
 pub mod set_aside;
@@ -70,8 +71,7 @@ pub use disk::{Disk, DiskFile, ReadOnlyDisk, RealDisk};
 pub use disk_budget::{DiskBudget, DiskShare};
 pub use error::{Damage, DiskError, LockError, StorageError};
 pub use force_new_cluster::{
-    ForceNewClusterError, ForcedNewCluster, NewCluster, REVISION_BUMP, force_new_cluster,
-    read_final_state,
+    ForceNewClusterError, ForcedNewCluster, NewCluster, force_new_cluster, read_final_state,
 };
 pub use format_version::FORMAT_VERSION_MAX;
 pub use identity::Identity;
@@ -92,6 +92,7 @@ pub use request::{Answer, Consistency, Outcome, Refused, Request, RequestKind, S
 #[cfg(feature = "kv")]
 pub use restore::restore_store;
 pub use restore::{BackupError, BackupInspection, inspect_backup, restore_backup};
+pub use revision_bump::RevisionBump;
 pub use scrub::{Corruption, ScrubJob};
 pub use sessions::Owner;
 pub use snapshot::{

@@ -14,6 +14,7 @@ use crate::force_new_cluster::{
     ForceNewClusterError, ForcedNewCluster, NewCluster, create_cluster,
 };
 use crate::jobs::read_state;
+use crate::revision_bump::RevisionBump;
 use crate::snapshot::{SnapshotCopy, open_copy};
 use crate::state::State;
 use crate::state_machine::{MachineLimits, StateMachine};
@@ -88,21 +89,18 @@ pub fn inspect_backup<S: StateMachine>(
 /// Creates the data directory `into` of a new cluster from a backup. `node` is its only member.
 /// `into` must be missing or empty. After an error or a crash, `into` is incomplete and must not be
 /// used: its node would not be a member of any cluster.
-///
-/// The store skips `revision_bump` revisions; see [`crate::REVISION_BUMP`].
 pub fn restore_backup<S: StateMachine>(
     (source_disk, backup): (&dyn Disk, &Path),
     into: (&Arc<dyn Disk>, &Path),
     (node, new): (NodeId, NewCluster),
-    revision_bump: i64,
 ) -> Result<ForcedNewCluster, BackupError> {
     // A revision bump discards the history.
-    let budget = if revision_bump == 0 { new.memory_budget } else { 0 };
+    let budget = if new.revision_bump == RevisionBump::NONE { new.memory_budget } else { 0 };
     let (SnapshotCopy { cluster, meta, .. }, state) = read::<S>(source_disk, backup, budget)?;
     if cluster == new.cluster {
         return Err(BackupError::SameCluster { path: backup.into(), name: new.name });
     }
-    Ok(create_cluster(state, into, node, new, BTreeMap::new(), meta.last.term, revision_bump)?)
+    Ok(create_cluster(state, into, node, new, BTreeMap::new(), meta.last.term)?)
 }
 
 /// Like [`restore_backup`], for a store that was populated directly rather than from a log.
@@ -113,13 +111,12 @@ pub fn restore_store(
     into: (&Arc<dyn Disk>, &Path),
     (node, new): (NodeId, NewCluster),
     learners: BTreeMap<NodeId, bytes::Bytes>,
-    revision_bump: i64,
 ) -> Result<ForcedNewCluster, ForceNewClusterError> {
     // A snapshot must cover at least one entry.
     let applied = raft_core::LogId { term: raft_core::Term(1), index: raft_core::Index(1) };
     let machine_version = store.version();
     let state = State { applied, machine_version, ..State::new(crate::KvStore::with_store(store)) };
-    create_cluster(state, into, node, new, learners, applied.term, revision_bump)
+    create_cluster(state, into, node, new, learners, applied.term)
 }
 
 fn read<S: StateMachine>(

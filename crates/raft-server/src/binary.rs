@@ -141,8 +141,7 @@ impl<S: StateMachine + Default> Server for Binary<S> {
         from: (&dyn Disk, &Path),
         into: (&Arc<dyn Disk>, &Path),
         node: (NodeId, NewCluster),
-        revision_bump: i64,
     ) -> Result<ForcedNewCluster, BackupError> {
-        raft_replica::restore_backup::<S>(from, into, node, revision_bump)
+        raft_replica::restore_backup::<S>(from, into, node)
     }
 }

@@ -12,7 +12,7 @@ use raft_config::ClusterSpec;
 use raft_console::numbers::counted;
 use raft_core::NodeId;
 use raft_etcd::snapshot::{AuthSummary, EtcdDir};
-use raft_replica::{BackupError, REVISION_BUMP};
+use raft_replica::{BackupError, RevisionBump};
 
 pub(super) use self::etcd_flags::EtcdFlags;
 use super::recover::{ClusterNotes, next_steps, print};
@@ -77,14 +77,14 @@ pub(super) struct Restore {
     #[arg(long)]
     without_auth: bool,
 
-    /// Skip this many revisions, which cancels all watchers
+    /// Skip this many revisions, which cancels all watchers [default: chosen from the clock, so
+    /// that no revision is used twice]
     ///
     /// Clients may have seen later revisions than a backup contains, and these must not be reused.
     /// Use 0 only if the source has every write, as in a planned migration. The revision and the
     /// history are then kept, so watchers resume.
-    #[arg(long, value_name = "N", default_value_t = REVISION_BUMP,
-          value_parser = clap::value_parser!(i64).range(0..=REVISION_BUMP_MAX))]
-    bump_revision: i64,
+    #[arg(long, value_name = "N", value_parser = clap::value_parser!(i64).range(0..=REVISION_BUMP_MAX))]
+    bump_revision: Option<i64>,
 
     /// Accept an etcd database without a checksum, or a data directory whose latest writes are only
     /// in its WAL. Those writes are lost
@@ -125,7 +125,9 @@ impl Restore {
         if self.wal_dir.as_ref().is_some_and(|dir| !dir.is_empty()) {
             report("warning", "--wal-dir has no effect: the WAL is always in the data directory");
         }
-        let revision_bump = self.bump_revision.max((self.mark_compacted == Some(true)).into());
+        let revision_bump = self.bump_revision.map_or_else(RevisionBump::to_now, |count| {
+            RevisionBump::By(count.max((self.mark_compacted == Some(true)).into()))
+        });
         let options = RestoreOptions {
             revision_bump,
             skips_checksum: self.skip_hash_check == Some(true),
@@ -216,7 +218,7 @@ fn describe(
 }
 
 /// Describes the restored data, to follow "It has".
-fn describe_content(restored: &RestoredCluster, drops_auth: bool, revision_bump: i64) -> String {
+fn describe_content(restored: &RestoredCluster, drops_auth: bool, bump: RevisionBump) -> String {
     let RestoredCluster { state, from_etcd, .. } = restored;
     let items = state.items;
     match from_etcd {
@@ -231,10 +233,10 @@ fn describe_content(restored: &RestoredCluster, drops_auth: bool, revision_bump:
             };
             let keys = counted(items, "key");
             let leases = counted(*leases, "lease");
-            let watchers = if revision_bump == 0 {
+            let watchers = if bump == RevisionBump::NONE {
                 format!("Watchers can resume from revision {oldest_revision} onwards")
             } else {
-                let bumped = revision + revision_bump;
+                let bumped = revision + bump.count(*revision);
                 format!("Its revision is now {bumped}, so watchers must reread their keys")
             };
             format!(

@@ -14,7 +14,7 @@ use raft_etcd::snapshot::{
 use raft_replica::disk::UNFINISHED_RECOVERY;
 use raft_replica::{
     BackupError, Disk, DiskError, ForceNewClusterError, ForcedNewCluster, HISTORY_DIVISOR,
-    RealDisk, StorageError, restore_store,
+    RealDisk, RevisionBump, StorageError, restore_store,
 };
 
 use super::etcd_snapshot::{importer, open_etcd_snapshot, prefetch, read_etcd_snapshot};
@@ -28,8 +28,7 @@ use crate::server::Server;
 /// The restore options.
 #[derive(Debug)]
 pub(crate) struct RestoreOptions {
-    /// How many revisions to skip. With 0, the history is kept.
-    pub(crate) revision_bump: i64,
+    pub(crate) revision_bump: RevisionBump,
     /// Whether an etcd database may lack its checksum, or the latest writes in its WAL.
     pub(crate) skips_checksum: bool,
     pub(crate) drops_auth: bool,
@@ -106,10 +105,10 @@ pub(crate) fn restore(
         let path = etcd_dir.as_ref().map_or_else(|| backup.to_owned(), EtcdDir::database);
         let source = BackupSource::new(&path, staging_dir);
         let into = (&disk, staging_dir);
-        let node = (id, new_cluster(config, member));
+        let node = (id, new_cluster(config, member, revision_bump));
         let Some(file) = open_etcd_snapshot(server, &source) else {
             let from = (&source as &dyn Disk, source.name());
-            return Ok((server.restore_backup(from, into, node, revision_bump)?, None));
+            return Ok((server.restore_backup(from, into, node)?, None));
         };
 
         let name = if etcd_dir.is_some() { backup } else { source.name() };
@@ -132,8 +131,7 @@ pub(crate) fn restore(
             auth,
             may_lack_writes,
         };
-        let state =
-            restore_store(store, into, node, learners, revision_bump).map_err(BackupError::from)?;
+        let state = restore_store(store, into, node, learners).map_err(BackupError::from)?;
         Ok::<_, RestoreError>((state, Some(summary)))
     };
 
@@ -158,11 +156,16 @@ pub(crate) fn restore(
 }
 
 /// An importer with the member's limits. A revision bump would discard the history.
-pub(crate) fn importer_for(config: &ClusterSpec, member: &NodeConfig, bump: i64) -> Importer {
+pub(crate) fn importer_for(
+    config: &ClusterSpec,
+    member: &NodeConfig,
+    bump: RevisionBump,
+) -> Importer {
     let limits @ ResolvedLimits { budget, quota, .. } = LimitPolicy::new(config, member).resolve();
     limits.warn_about_quota(member.id);
     let history_max = config.storage.history_bytes.min(budget / HISTORY_DIVISOR);
-    let scope = if bump == 0 { Scope::History(history_max) } else { Scope::Current };
+    let scope =
+        if bump == RevisionBump::NONE { Scope::History(history_max) } else { Scope::Current };
     importer(quota.min(budget), scope)
 }
 

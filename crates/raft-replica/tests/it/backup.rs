@@ -7,7 +7,7 @@ use bytes::Bytes;
 use raft_core::{ClusterId, Incarnation, NodeId};
 use raft_replica::{
     BackupError, BackupFile, Disk, ForcedNewCluster, NewCluster, OpenError, Options, Outcome,
-    REVISION_BUMP, Refused, StorageError, inspect_backup, restore_backup,
+    Refused, RevisionBump, StorageError, inspect_backup, restore_backup,
 };
 
 use crate::machine::{Lines, SingleNode, once, options};
@@ -22,6 +22,7 @@ pub(crate) fn new_cluster() -> NewCluster {
         incarnation: Incarnation(0xBEEF),
         segment_bytes: 8 << 10,
         memory_budget: u64::MAX,
+        revision_bump: RevisionBump::By(1_000_000_000),
     }
 }
 
@@ -68,7 +69,7 @@ fn read(backup: &mut BackupFile, len: usize) -> Vec<u8> {
 fn restore(disk: &MemDisk) -> Result<ForcedNewCluster, BackupError> {
     let shared: Arc<dyn Disk> = Arc::new(disk.clone());
     let node = (NodeId(1), new_cluster());
-    restore_backup::<Lines>((disk, file()), (&shared, into()), node, REVISION_BUMP)
+    restore_backup::<Lines>((disk, file()), (&shared, into()), node)
 }
 
 fn snapshots(disk: &MemDisk) -> Vec<String> {
@@ -192,8 +193,7 @@ fn a_corrupt_backup_is_rejected() {
     let shared: Arc<dyn Disk> = Arc::new(disk.clone());
     let same = NewCluster { cluster: options().cluster, name: "test".to_owned(), ..new_cluster() };
     let from = (&disk as &dyn Disk, file());
-    let error = restore_backup::<Lines>(from, (&shared, into()), (NodeId(1), same), REVISION_BUMP)
-        .unwrap_err();
+    let error = restore_backup::<Lines>(from, (&shared, into()), (NodeId(1), same)).unwrap_err();
     let expected =
         "/test.backup is a backup of cluster `test`, so the new cluster needs a different name";
     assert_eq!(error.to_string(), expected);

@@ -8,7 +8,7 @@ use bytes::Bytes;
 use raft_core::{ClusterId, Incarnation, Index, Instant, Membership, NodeId};
 use raft_replica::{
     Disk, FORMAT_VERSION_MAX, ForceNewClusterError, ForcedNewCluster, NewCluster, OpenError,
-    Options, Outcome, Refused, force_new_cluster, inspect,
+    Options, Outcome, Refused, RevisionBump, force_new_cluster, inspect,
 };
 
 use crate::machine::{Lines, SingleNode, once, options};
@@ -23,6 +23,7 @@ fn new_cluster() -> NewCluster {
         incarnation: Incarnation(0xBEEF),
         segment_bytes: 8 << 10,
         memory_budget: u64::MAX,
+        revision_bump: RevisionBump::By(1_000_000_000),
     }
 }
 

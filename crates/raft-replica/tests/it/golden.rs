@@ -10,8 +10,8 @@ use std::sync::Arc;
 use bytes::Bytes;
 use raft_core::{ClusterId, Index, NodeId, Payload};
 use raft_replica::{
-    Disk, FORMAT_VERSION_MAX, NewCluster, Options, Outcome, Owner, REVISION_BUMP, ReadOnlyDisk,
-    RealDisk, Refused, force_new_cluster, inspect, restore_backup,
+    Disk, FORMAT_VERSION_MAX, NewCluster, Options, Outcome, Owner, ReadOnlyDisk, RealDisk, Refused,
+    RevisionBump, force_new_cluster, inspect, restore_backup,
 };
 
 use crate::backup::new_cluster;
@@ -94,6 +94,7 @@ fn write_golden(dir: &Path) {
         incarnation: options().fresh_incarnation,
         segment_bytes: 8 << 10,
         memory_budget: u64::MAX,
+        revision_bump: RevisionBump::By(1_000_000_000),
     };
     force_new_cluster((&disk, &old), (&disk, dir), new, Lines::default).unwrap();
     let mut node = SingleNode::open_with(&RealDisk, dir, golden_options()).unwrap().lead();
@@ -294,8 +295,7 @@ fn the_backup_of_every_version_can_be_restored() {
         let disk: Arc<dyn Disk> = Arc::new(RealDisk);
         let new = (NodeId(1), new_cluster());
         let restored =
-            restore_backup::<Lines>((&ReadOnlyDisk, &backup), (&disk, &dir), new, REVISION_BUMP)
-                .unwrap();
+            restore_backup::<Lines>((&ReadOnlyDisk, &backup), (&disk, &dir), new).unwrap();
         assert_eq!(
             (restored.state_hash, restored.items),
             (known.snapshot_hash, 25),

@@ -8,8 +8,8 @@ use std::sync::Arc;
 use bytes::Bytes;
 use raft_core::{Instant, NodeId};
 use raft_replica::{
-    Disk, FORMAT_VERSION_MAX, Invalid, Outcome, Owner, REVISION_BUMP, Refused, StateMachine,
-    force_new_cluster, inspect, open, restore_backup,
+    Disk, FORMAT_VERSION_MAX, Invalid, Outcome, Owner, Refused, StateMachine, force_new_cluster,
+    inspect, open, restore_backup,
 };
 
 use crate::backup::new_cluster;
@@ -87,12 +87,8 @@ fn no_binary_uses_the_data_of_another_state_machine() {
         assert_eq!(node.replica.machine().len(), before + after, "nothing is lost");
         node.back_up();
         let backup = inspect(&disk, root()).unwrap().snapshots.pop().unwrap().path;
-        let restored = restore_backup::<Bank<true>>(
-            (&*disk, &backup),
-            into,
-            (NodeId(1), new_cluster()),
-            REVISION_BUMP,
-        );
+        let restored =
+            restore_backup::<Bank<true>>((&*disk, &backup), into, (NodeId(1), new_cluster()));
         errors.push(restored.unwrap_err().to_string());
         assert!(
             errors.len() == 4 && errors.iter().all(|error| error.ends_with(refusal)),

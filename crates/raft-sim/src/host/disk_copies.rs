@@ -6,7 +6,8 @@ use std::sync::Arc;
 
 use raft_core::{ClusterId, Entry, Incarnation, Membership, NodeId};
 use raft_replica::{
-    Disk, ForceNewClusterError, LogInspection, NewCluster, StorageError, force_new_cluster, inspect,
+    Disk, ForceNewClusterError, LogInspection, NewCluster, RevisionBump, StorageError,
+    force_new_cluster, inspect,
 };
 
 use super::{End, Host, ROOT};
@@ -71,6 +72,7 @@ impl Host {
             incarnation,
             segment_bytes: env.scenario.options(self.id, 0).segment_bytes,
             memory_budget: u64::MAX,
+            revision_bump: RevisionBump::By(1_000_000_000),
         };
         let empty = SimStore::empty(env.scenario.workload);
         let bootstrapped = match force_new_cluster((&old, dir), (&new, dir), settings, empty) {

@@ -8,7 +8,7 @@ use prost::Message as _;
 use raft_api::pb::MemberRecord;
 use raft_console::exit::Failure;
 use raft_core::NodeId;
-use raft_replica::{Disk, REVISION_BUMP, ReadOnlyDisk, inspect};
+use raft_replica::{Disk, ReadOnlyDisk, RevisionBump, inspect};
 
 use crate::recover::{RestoreError, RestoreOptions, recover, restore};
 
@@ -72,7 +72,7 @@ pub(super) fn take_over(
     let contacts = others.iter().map(|member| member.encode_to_vec().into());
     let learners = (2..).map(NodeId).zip(contacts).collect();
     let options = RestoreOptions {
-        revision_bump: REVISION_BUMP,
+        revision_bump: RevisionBump::to_now(),
         skips_checksum: false,
         drops_auth: false,
         has_etcd_flags: true,

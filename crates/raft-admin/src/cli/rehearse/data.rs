@@ -13,6 +13,7 @@ use raft_core::NodeId;
 use raft_etcd::snapshot::{
     EtcdDir, EtcdMember, ImportedDir, Importer, Scope, SnapshotError, is_database, lock_database,
 };
+use raft_replica::RevisionBump;
 
 use super::{Failure, Report};
 use crate::memory::available::available;
@@ -118,7 +119,8 @@ impl EtcdData {
         let member = config.and_then(|(config, id)| Some((config, config.node(*id)?)));
         let Some((config, member)) = member else { return };
 
-        let Importer { bytes_max: quota, scope, .. } = importer_for(config, member, 0);
+        let Importer { bytes_max: quota, scope, .. } =
+            importer_for(config, member, RevisionBump::NONE);
         let sizes = format!("{} of a quota of {}", mib(needed), mib(quota));
         report.checked.push(("data", format!("{}, which need {sizes}", counted(keys, "key"))));
         if quota < needed {

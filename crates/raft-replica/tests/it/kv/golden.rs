@@ -14,8 +14,8 @@ use raft_kv::messages::{CompactionRequest, DeleteRangeRequest, LeaseKeepAliveReq
 use raft_kv::request::{Request, Revoke, StoreError};
 use raft_kv::{Command, Store, WINDOW_BYTES};
 use raft_replica::{
-    Disk, FORMAT_VERSION_MAX, KvStore, Options, Outcome, REVISION_BUMP, ReadOnlyDisk, RealDisk,
-    Refused, RequestKind, force_new_cluster, inspect, restore_backup,
+    Disk, FORMAT_VERSION_MAX, KvStore, Options, Outcome, ReadOnlyDisk, RealDisk, Refused,
+    RequestKind, force_new_cluster, inspect, restore_backup,
 };
 use tempfile::{TempDir, tempdir};
 
@@ -281,13 +281,7 @@ fn restored_and_recovered(name: &str) -> [TempDir; 2] {
     let recovered = tempdir().unwrap();
     let backup = newest_snapshot(&old);
     let new = (NodeId(1), new_cluster());
-    restore_backup::<KvStore>(
-        (&ReadOnlyDisk, &backup),
-        (&disk, restored.path()),
-        new,
-        REVISION_BUMP,
-    )
-    .unwrap();
+    restore_backup::<KvStore>((&ReadOnlyDisk, &backup), (&disk, restored.path()), new).unwrap();
     let into = (&disk, recovered.path());
     force_new_cluster((&read_only(), &old), into, new_cluster(), KvStore::default).unwrap();
     [restored, recovered]

@@ -224,7 +224,7 @@ async fn documented_migration_preserves_keys_revisions_and_leases_both_ways() {
     let database = "/var/lib/etcd/default/member/snap/db";
     let restored =
         hosts.run(1, &format!("raft-server restore {database} --skip-hash-check --name c"));
-    assert!(restored.contains(&format!("revision is now {}", revision + 1_000_000_000)));
+    assert!(bumped_revision(&restored) > revision + 1_000_000_000, "{restored}");
     let expected = format!("the 122 keys and 1 lease that etcd had at revision {revision}.");
     assert!(restored.contains(&expected), "{restored}");
 
@@ -290,7 +290,7 @@ async fn snapshot_from_a_pipe_restores_a_node_of_a_cluster_file() {
     assert!(code == Some(0) && output.contains("Dropped 1 user and 1 role"), "{output}");
     cluster.start(1);
     let (Content { keys, leases }, revision) = content(&cluster, 1).await;
-    assert_eq!((keys.len(), leases.len(), revision), (54, 2, 1_000_001_012));
+    assert_eq!((keys.len(), leases.len(), revision), (54, 2, bumped_revision(&output)));
     assert_eq!(cluster.get("old").await.unwrap(), b"2");
 }
 
@@ -395,12 +395,29 @@ fn restore_prints_the_directory_that_the_flags_need() {
     assert!(dir.path().join("new/member").is_symlink(), "etcd cannot start there");
 }
 
+/// The revision in the output of `raft-server restore`.
+fn bumped_revision(output: &str) -> i64 {
+    let (_, rest) = output.split_once("Its revision is now ").expect(output);
+    rest.split(',').next().unwrap().parse().unwrap()
+}
+
+#[test]
+fn each_restore_starts_at_a_later_revision() {
+    let dir = tempfile::tempdir().unwrap();
+    std::fs::write(dir.path().join("etcd.db"), REAL).unwrap();
+    let [first, second] = ["first", "second"].map(|name| {
+        let script = format!("\"$0\" restore etcd.db --data-dir {name}");
+        bumped_revision(&shell(dir.path(), &script).1)
+    });
+    assert!(first < second && second < 1 << 53, "{first}, then {second}");
+}
+
 #[test]
 fn restore_bumps_the_revision_as_its_flags_say() {
     let dir = tempfile::tempdir().unwrap();
     std::fs::write(dir.path().join("etcd.db"), REAL).unwrap();
     for (flags, expected) in [
-        ("", "Its revision is now 1000001012"),
+        ("--bump-revision 1000000000", "Its revision is now 1000001012"),
         ("--bump-revision 5 --mark-compacted", "Its revision is now 1017"),
         ("--bump-revision 0 --mark-compacted", "Its revision is now 1013"),
         ("--bump-revision 0 --wal-dir wal", "--wal-dir has no effect"),
