@@ -1672,6 +1672,9 @@ pub struct GetIdentityResponse {
     /// The days until the node certificate or a CA certificate expires, if fewer than 30.
     #[prost(sint64, optional, tag = "17")]
     pub certificate_days_left: ::core::option::Option<i64>,
+    /// Whether the node's log is empty. Its members are then only those in its cluster file.
+    #[prost(bool, tag = "18")]
+    pub is_empty: bool,
 }
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct UpgradeRequest {}

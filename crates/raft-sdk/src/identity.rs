@@ -34,6 +34,8 @@ pub struct NodeIdentity {
     /// The members known to the node, with their client addresses. Empty while it is waiting to be
     /// added.
     pub members: BTreeMap<u64, String>,
+    /// Whether the node's log is empty. Its members are then only those in its cluster file.
+    pub is_empty: bool,
     /// The clock skew: how many milliseconds the node's wall clock was ahead of the local one when
     /// it responded. `None` if not reported.
     pub clock_ahead_ms: Option<i64>,
@@ -112,6 +114,7 @@ impl From<pb::GetIdentityResponse> for NodeIdentity {
             incarnation: response.incarnation,
             process: response.process,
             members: members.collect(),
+            is_empty: response.is_empty,
             clock_ahead_ms: None,
             unmet_members: response.unmet_members.into_iter().collect(),
             runs_on_copy: response.runs_on_copy,
@@ -130,10 +133,11 @@ impl From<pb::GetIdentityResponse> for NodeIdentity {
 }
 
 /// Groups nodes by their cluster. Returns the positions of each cluster's nodes. Nodes without a
-/// cluster are left out.
+/// cluster are left out, and so are empty ones: however many they are, they are no cluster yet.
 pub fn by_cluster(nodes: &[&NodeIdentity]) -> Vec<Vec<usize>> {
     let mut clusters: Vec<Vec<usize>> = Vec::new();
-    for (position, node) in nodes.iter().enumerate().filter(|(_, node)| node.has_cluster()) {
+    let members = nodes.iter().enumerate().filter(|(_, node)| node.has_cluster() && !node.is_empty);
+    for (position, node) in members {
         let is_same_cluster = |cluster: &Vec<usize>| {
             cluster.iter().any(|&other| node.shares_cluster_with(nodes[other]))
         };
@@ -251,6 +255,12 @@ mod tests {
             }
             assert_eq!(responders.choice(), choice, "{what}");
         }
+    }
+
+    #[test]
+    fn empty_nodes_are_no_cluster() {
+        let empty = |id| NodeIdentity { is_empty: true, ..node(id, 0, &[1, 2, 3]) };
+        assert_eq!(by_cluster(&[&empty(2), &node(1, 7, &[1]), &empty(3)]), [[1]]);
     }
 
     #[test]

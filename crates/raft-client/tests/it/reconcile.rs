@@ -276,6 +276,23 @@ async fn members_grow_and_shrink_with_old_data_directories() {
     assert_eq!(joiners.succeeds("-f 5.yaml get key -o raw").trim(), "value");
 }
 
+/// The new nodes are the majority in the file, but they have no data.
+#[tokio::test]
+async fn single_node_grows_to_three_without_join() {
+    let mut joiners = Joiners::start(&[]);
+    joiners.start_with(1, "1.yaml", &[]);
+    joiners.succeeds("-f 1.yaml put key value");
+    for id in [2, 3] {
+        joiners.start_with(id, "3.yaml", &[]);
+        joiners.cluster.identity(id).await;
+    }
+    assert_eq!(joiners.succeeds("-f 3.yaml get key -o raw").trim(), "value");
+    let grown = joiners.succeeds("set-config --file 3.yaml --reconcile --wait");
+    assert_eq!(grown, "the members are n1, n2, n3\n");
+    joiners.kill(&[1]);
+    assert_eq!(joiners.succeeds("-f 3.yaml get key -o raw").trim(), "value");
+}
+
 #[tokio::test]
 async fn watch_waits_for_a_readmission_and_undoes_no_removal() {
     let mut joiners = Joiners::bootstrapped();

@@ -405,9 +405,8 @@ impl Search<'_> {
             ClusterChoice::Majority(chosen) => {
                 chosen.first().map(|&position| self.responders.identity_at(position))
             }
-            _ => {
-                nodes.iter().map(|(_, node)| node).find(|node| self.responders.is_in_majority(node))
-            }
+            _ => (nodes.iter().map(|(_, node)| node))
+                .find(|node| !node.is_empty && self.responders.is_in_majority(node)),
         };
         if let Some(node) = known {
             self.directory.choose(node);

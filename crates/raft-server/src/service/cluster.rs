@@ -61,6 +61,7 @@ impl ClusterRpc for Management {
             members: self.members(&status.membership),
             clock_ms: wall_ms(),
             runs_on_copy: node.identity.is_copy(),
+            is_empty: status.last.0 == 0,
             is_open: node.identity.is_open(),
             rights_checksum: node.security.tls().map(|tls| tls.rights_checksum()),
             reload_error: node.security.tls().map_or_default(|tls| tls.reload_error()),
