@@ -3,6 +3,7 @@
 pub mod addresses;
 pub mod bootstrap;
 pub mod data_dir;
+mod file_handle;
 pub mod origin;
 pub mod preflight;
 pub mod quarantine;

@@ -3,6 +3,7 @@
 pub(crate) mod disk;
 #[cfg_attr(not(feature = "fault-injection"), path = "storage/fault_injection/absent.rs")]
 pub(crate) mod fault_injection;
+pub(crate) mod origin;
 pub(crate) mod queue;
 pub(crate) mod scrub;
 pub(crate) mod snapshots;

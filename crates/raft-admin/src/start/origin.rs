@@ -4,8 +4,9 @@
 //! copy has the same fingerprint, but different files. Moving a directory within its file system
 //! preserves its files.
 //!
-//! A restore over an existing directory may keep `IDENTITY`. So a node replaces `ORIGIN` whenever
-//! it starts or stops, and an earlier fingerprint no longer matches that file.
+//! A restore over an existing directory may keep `IDENTITY`. So a node replaces `ORIGIN` when it
+//! starts or stops, and every few seconds while it writes. An earlier fingerprint then no longer
+//! matches that file.
 //!
 //! Copies of a whole file system cannot be detected, nor can copies without an `ORIGIN`.
 
@@ -17,6 +18,7 @@ use std::time::UNIX_EPOCH;
 
 use serde_json::{Value, json};
 
+use super::file_handle::file_handle;
 use crate::process::private_files::FILE_MODE;
 
 const FILE: &str = "ORIGIN";
@@ -37,16 +39,19 @@ pub fn is_copy(data_dir: &Path) -> bool {
 /// Whether two fingerprints belong to different files. The creation time alone decides, because a
 /// restored file often reuses the inode of the file that it replaces.
 ///
-/// Some file systems do not store the creation time, and some of those renumber inodes on each
-/// mount. Without a creation time, both the inode and the ctime must therefore differ. A copy
-/// always has a new ctime, but so does the original after `chown`.
+/// Some file systems do not store the creation time. File handles then take its place, but they may
+/// all change on each mount, as may inode numbers. `IDENTITY` therefore counts as replaced only if
+/// its ctime differs too. A copy always has a new ctime, but so does the original after `chown`.
 fn are_different_files(stored: &Value, current: &Value) -> bool {
     let is_known = |field: &str| !stored[field].is_null() && !current[field].is_null();
     let differs = |field: &str| is_known(field) && stored[field] != current[field];
     if is_known("created_ns") {
         return ["created_ns", "origin_created_ns", "wal_created_ns"].into_iter().any(differs);
     }
-    differs("inode") && differs("changed_ns")
+    if differs("inode") || differs("handle") {
+        return differs("changed_ns");
+    }
+    differs("origin_handle") || differs("wal_handle")
 }
 
 /// Records that a node is using this directory, or has just stopped using it.
@@ -76,13 +81,14 @@ fn fingerprint(data_dir: &Path, origin: &Path) -> io::Result<Value> {
     let path = data_dir.join("IDENTITY");
     let identity = fs::metadata(&path)?;
     let changed_ns = format!("{}{:09}", identity.ctime(), identity.ctime_nsec());
-    Ok(json!({
-        "inode": identity.ino(),
-        "created_ns": created_ns(&path),
-        "changed_ns": changed_ns,
-        "origin_created_ns": created_ns(origin),
-        "wal_created_ns": created_ns(&data_dir.join("wal")),
-    }))
+    let mut fingerprint = json!({ "inode": identity.ino(), "changed_ns": changed_ns });
+    for (prefix, path) in [("", &*path), ("origin_", origin), ("wal_", &data_dir.join("wal"))] {
+        match created_ns(path) {
+            Some(created) => fingerprint[format!("{prefix}created_ns")] = created.into(),
+            None => fingerprint[format!("{prefix}handle")] = file_handle(path).into(),
+        }
+    }
+    Ok(fingerprint)
 }
 
 fn created_ns(path: &Path) -> Option<String> {
@@ -116,6 +122,29 @@ mod tests {
             (file(7, None, None), file(8, None, new), false),
         ] {
             assert_eq!(are_different_files(&stored, &current), is_copy, "{stored} {current}");
+        }
+    }
+
+    #[test]
+    fn handles_replace_missing_creation_times() {
+        let files = |[identity, origin, wal]: [u8; 3], changed: &str| {
+            json!({
+                "inode": 7,
+                "changed_ns": changed,
+                "handle": [identity],
+                "origin_handle": [origin],
+                "wal_handle": [wal],
+            })
+        };
+        let stored = files([1, 2, 3], "100");
+        for (what, current, is_copy) in [
+            ("a new owner", files([1, 2, 3], "200"), false),
+            ("a mount changed all handles", files([4, 5, 6], "100"), false),
+            ("the restored files reuse the inodes", files([4, 5, 6], "200"), true),
+            ("a restore over the files", files([1, 5, 3], "200"), true),
+            ("a restore of the WAL", files([1, 2, 6], "100"), true),
+        ] {
+            assert_eq!(are_different_files(&stored, &current), is_copy, "{what}");
         }
     }
 }

@@ -10,10 +10,11 @@ use raft_replica::{SnapshotJob, SnapshotStore, StateMachine, Wal};
 use tokio::sync::{mpsc, oneshot};
 use tokio_util::task::TaskTracker;
 
-use super::{ServerBuilder, origin};
+use super::ServerBuilder;
 use crate::error::ServerError;
 use crate::latency::WriteLatency;
 use crate::memory::budget::MemoryBudget;
+use crate::storage::origin::OriginKeeper;
 use crate::storage::queue::Queue;
 use crate::storage::writer::{self, Writer};
 use crate::storage::{Completion, scrub, snapshots};
@@ -69,11 +70,9 @@ impl<S: StateMachine> DiskThreads<S> {
         let (completions_sender, completions) = mpsc::channel(COMPLETIONS_MAX);
         let (lock_sender, returned_lock) = oneshot::channel();
 
-        let data_dir = node.data_dir.clone();
         // The fault-injecting disk has its own view of the directory.
         let has_origin = options.debug_faults.is_none();
-        // After an error, the next start may take the directory for a copy, which is safe.
-        let record_origin = move || drop(has_origin.then(|| origin::record(&data_dir)));
+        let origin = Arc::new(OriginKeeper::new(has_origin.then(|| node.data_dir.clone())));
         let writer = Writer::new(
             wal,
             Arc::clone(&queues.log),
@@ -81,19 +80,17 @@ impl<S: StateMachine> DiskThreads<S> {
             Arc::clone(&preparations),
             Arc::clone(&stats),
             Arc::clone(write_latency),
-            Box::new(record_origin.clone()),
+            Arc::clone(&origin),
         );
-        let stopped_dir = node.data_dir.clone();
+        let to_renew = Arc::clone(&origin);
         let to_prepare = Arc::clone(&preparations);
         spawn("log", tracker, move || {
             writer.run(|| budget.disk().available);
-            // Somebody may have restored a backup while the node was running.
-            if !origin::is_copy(&stopped_dir) {
-                record_origin();
-            }
+            origin.close();
             preparations.close();
             drop(lock_sender.send(lock));
         })?;
+        spawn("origin", tracker, move || to_renew.run())?;
 
         let log_jobs = Arc::clone(&queues.log);
         spawn("segments", tracker, move || writer::prepare_segments(&to_prepare, &log_jobs))?;

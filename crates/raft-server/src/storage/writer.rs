@@ -25,6 +25,7 @@ use raft_replica::{
 };
 use tokio::sync::{mpsc, oneshot};
 
+use super::origin::OriginKeeper;
 use super::queue::Queue;
 use crate::latency::{StdInstant, WriteLatency};
 use crate::process::{background, fatal};
@@ -71,7 +72,7 @@ pub(crate) struct Writer<S: StateMachine> {
     preparations: Arc<Queue<PrepareJob>>,
     stats: Arc<Stats>,
     write_latency: Arc<WriteLatency>,
-    on_identity_replaced: Box<dyn Fn() + Send>,
+    origin: Arc<OriginKeeper>,
     /// The arrival times of the entries from leaders that are being written.
     entries_arrived_at: Vec<StdInstant>,
     /// When the last write finished.
@@ -102,7 +103,7 @@ impl<S: StateMachine> Writer<S> {
         preparations: Arc<Queue<PrepareJob>>,
         stats: Arc<Stats>,
         write_latency: Arc<WriteLatency>,
-        on_identity_replaced: Box<dyn Fn() + Send>,
+        origin: Arc<OriginKeeper>,
     ) -> Self {
         Self {
             wal,
@@ -111,7 +112,7 @@ impl<S: StateMachine> Writer<S> {
             preparations,
             stats,
             write_latency,
-            on_identity_replaced,
+            origin,
             entries_arrived_at: Vec::new(),
             written_at: StdInstant::now(),
             retried_at: StdInstant::now(),
@@ -229,6 +230,7 @@ impl<S: StateMachine> Writer<S> {
             Ok(durable) => {
                 self.record_follower_latency();
                 self.stats.update(&self.wal);
+                self.origin.on_write();
                 durable
             }
             Err(error) => fail(&error),
@@ -251,7 +253,7 @@ impl<S: StateMachine> Writer<S> {
             return;
         };
         match &report.identity {
-            Some(Ok(())) => (self.on_identity_replaced)(),
+            Some(Ok(())) => self.origin.on_identity_replaced(),
             Some(Err(error)) => tracing::warn!(%error, "could not replace IDENTITY; retrying"),
             None => (),
         }

@@ -5,6 +5,7 @@ use std::path::Path;
 use std::process::{Command, ExitStatus};
 use std::time::Duration;
 
+use nix::sys::signal::Signal;
 use raft_api::pb;
 use raft_api::pb::MemberRole::Voter;
 use test_support::{Cluster, server, until};
@@ -195,6 +196,33 @@ async fn a_copy_over_an_existing_directory() {
             assert_eq!(cluster.identity(1).await.runs_on_copy, is_copy, "{restore}");
         }
     }
+}
+
+/// The backup is from the lifetime of the process that crashes.
+#[tokio::test]
+async fn a_copy_over_the_directory_of_a_crashed_node() {
+    let mut cluster = Cluster::new(1);
+    cluster.start(1);
+    cluster.put("key", b"value").await;
+    let dir = cluster.data_dir(1);
+    let backup = cluster.path("backup");
+    let copy = |from: &Path, to: &Path| {
+        let mut command = Command::new("cp");
+        assert!(command.arg("-a").arg(from.join(".")).arg(to).status().unwrap().success());
+    };
+    // No file may vanish while `cp` runs.
+    cluster.signal(1, Signal::SIGSTOP);
+    copy(&dir, &backup);
+    cluster.signal(1, Signal::SIGCONT);
+    let origin = |dir: &Path| std::fs::read(dir.join("ORIGIN")).unwrap();
+    cluster.put("key", b"newer").await;
+    until("a new ORIGIN", async || origin(&dir) != origin(&backup)).await;
+    cluster.kill(1);
+
+    copy(&backup, &dir);
+    cluster.start(1);
+    cluster.leader().await;
+    assert!(cluster.identity(1).await.runs_on_copy, "{}", cluster.log(1));
 }
 
 /// Makes the leader of nodes 1 and 2 adopt this configuration, independently of the state of node

@@ -53,7 +53,7 @@ fn writer_on_full_disk(
         Arc::new(Queue::new(1)),
         Arc::default(),
         Arc::default(),
-        Box::new(|| ()),
+        Arc::new(OriginKeeper::new(None)),
     );
     (writer, completed, disk)
 }
