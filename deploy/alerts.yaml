@@ -32,6 +32,12 @@ groups:
         annotations:
           summary: "{{ $labels.job }}: node {{ $labels.instance }} may have lost state, or its state is disputed"
           runbook: docs/reference/monitoring.md#raftnodeexcluded
+      - alert: RaftNodeReadmitted
+        expr: max by (job) (increase(raft_readmissions_total[1h]) > 0 or raft_readmitting > 0)
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.job }}: a member has lost its data, and had to be readmitted"
+          runbook: docs/reference/monitoring.md#raftnodereadmitted
       # A rolling restart of five nodes changes the leader up to six times.
       - alert: RaftLeaderChanges
         expr: max by (job) (increase(raft_leader_changes_total[15m])) > 8

@@ -207,6 +207,27 @@ tests:
               runbook: docs/reference/monitoring.md#raftdiskcorruption
       - {eval_time: 25h, alertname: RaftDiskCorruption}
 
+  - name: one readmission is over between two scrapes, and one never ends
+    interval: 1m
+    input_series:
+      - {series: 'raft_readmissions_total{job="raft", instance="a"}', values: '0x9 1x90'}
+      - {series: 'raft_readmitting{job="raft-2", instance="a"}', values: '0x9 1x90'}
+    alert_rule_test:
+      - {eval_time: 5m, alertname: RaftNodeReadmitted}
+      - eval_time: 15m
+        alertname: RaftNodeReadmitted
+        exp_alerts:
+          - exp_labels: {severity: warning, job: raft}
+            exp_annotations:
+              summary: "raft: a member has lost its data, and had to be readmitted"
+              runbook: docs/reference/monitoring.md#raftnodereadmitted
+          - &still_readmitting
+            exp_labels: {severity: warning, job: raft-2}
+            exp_annotations:
+              summary: "raft-2: a member has lost its data, and had to be readmitted"
+              runbook: docs/reference/monitoring.md#raftnodereadmitted
+      - {eval_time: 90m, alertname: RaftNodeReadmitted, exp_alerts: [*still_readmitting]}
+
   - name: one node stays in doubt, one stays disputed, and one catches up
     interval: 1m
     input_series:

@@ -108,11 +108,14 @@ pub fn mark_future_voters(target: &mut Membership, ids: &[u64]) {
 
 /// The learners that have yet to be promoted, by a client or by the leader.
 pub fn future_voters(membership: &Membership) -> Vec<u64> {
-    let is_future_voter = |id: &&NodeId| {
-        let record = MemberRecord::of(membership, **id);
-        record.is_future_voter || record.wants_vote
-    };
-    membership.learners.iter().filter(is_future_voter).map(|id| id.0).collect()
+    let learners = membership.learners.iter();
+    learners.filter(|id| is_future_voter(&membership.contact(**id))).map(|id| id.0).collect()
+}
+
+/// Whether a learner with this contact has yet to be promoted.
+pub fn is_future_voter(contact: &Bytes) -> bool {
+    MemberRecord::decode(contact.clone())
+        .is_ok_and(|record| record.is_future_voter || record.wants_vote)
 }
 
 /// Why a list of members is invalid.

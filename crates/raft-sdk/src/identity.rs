@@ -34,6 +34,8 @@ pub struct NodeIdentity {
     /// The members known to the node, with their client addresses. Empty while it is waiting to be
     /// added.
     pub members: BTreeMap<u64, String>,
+    /// The members that do not vote.
+    pub learners: BTreeSet<u64>,
     /// Whether the node's log is empty. Its members are then only those in its cluster file.
     pub is_empty: bool,
     /// The clock skew: how many milliseconds the node's wall clock was ahead of the local one when
@@ -106,6 +108,8 @@ impl NodeIdentity {
 
 impl From<pb::GetIdentityResponse> for NodeIdentity {
     fn from(response: pb::GetIdentityResponse) -> Self {
+        let is_learner = |member: &&pb::Member| member.role() == pb::MemberRole::Learner;
+        let learners = response.members.iter().filter(is_learner).map(|member| member.id).collect();
         let members = response.members.into_iter().map(|member| (member.id, member.client_addr));
         Self {
             cluster: response.cluster,
@@ -114,6 +118,7 @@ impl From<pb::GetIdentityResponse> for NodeIdentity {
             incarnation: response.incarnation,
             process: response.process,
             members: members.collect(),
+            learners,
             is_empty: response.is_empty,
             clock_ahead_ms: None,
             unmet_members: response.unmet_members.into_iter().collect(),

@@ -102,6 +102,8 @@ pub(crate) struct NodeView {
     pub(crate) has_lost_data: bool,
     /// Whether this node was added, but its log does not reach that entry yet.
     pub(crate) is_joining: bool,
+    /// See [`Node::awaits_promotion`].
+    pub(crate) awaits_promotion: bool,
     /// Whether this node was a member and no longer is.
     pub(crate) removed: bool,
     /// Whether this node is a follower that forms a quorum with its leader.
@@ -137,6 +139,7 @@ impl NodeView {
             removed: false,
             is_member: false,
             is_joining: false,
+            awaits_promotion: false,
             has_lost_data: false,
             may_commit: false,
             members_as_of: Index(0),
@@ -163,7 +166,17 @@ impl NodeView {
         let has_lost_data = is_member && (is_replacement || is_in_doubt);
         let may_commit =
             node.leader().is_some_and(|id| id != node.id() && node.forms_quorum_with(id));
-        Self { is_member, has_lost_data, is_joining, removed, may_commit, members_as_of, ..self }
+        let awaits_promotion = node.awaits_promotion(raft_api::contact::is_future_voter);
+        Self {
+            is_member,
+            has_lost_data,
+            is_joining,
+            awaits_promotion,
+            removed,
+            may_commit,
+            members_as_of,
+            ..self
+        }
     }
 }
 

@@ -95,6 +95,22 @@
       find: set_wants_vote(&mut target, id, true, env);
       replace: ''
 
+- name: a future voter is ready
+  found_by:
+    - simulation
+  places:
+    - file: crates/raft-core/src/node/view.rs
+      find: is_entering || (is_learner && is_future_voter(&membership.contact(id)))
+      replace: is_entering
+
+- name: a new voter is ready in the joint configuration
+  found_by:
+    - simulation
+  places:
+    - file: crates/raft-core/src/node/view.rs
+      find: is_entering || (is_learner && is_future_voter(&membership.contact(id)))
+      replace: is_learner && is_future_voter(&membership.contact(id))
+
 - name: a restarted member serves before its state is verified
   found_by:
     - simulation

@@ -10,6 +10,7 @@ mod forced_recovery;
 mod lasting_conditions;
 mod operator;
 mod preferred_leader;
+mod readiness;
 mod recovery;
 mod state_loss;
 mod streams;
@@ -198,6 +199,7 @@ impl World {
             }),
             Event::Wake(id, life) => {
                 self.on_process(id, life, Host::wake)?;
+                self.check_ready_cluster()?;
                 self.notify_applications(id)
             }
             Event::Write(id, life) => self.on_process(id, life, Host::write),

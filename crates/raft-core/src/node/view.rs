@@ -2,6 +2,8 @@
 
 use alloc::vec::Vec;
 
+use bytes::Bytes;
+
 use super::Node;
 use crate::config::Config;
 use crate::effects::RoleName;
@@ -149,6 +151,20 @@ impl Node {
         // The first entries can arrive before the leader reports this node's membership entry. But
         // a leader replicates only to members.
         !self.members.active().contains(id) && self.leader().is_some_and(|leader| leader != id)
+    }
+
+    /// Whether the node is becoming a voter, and the final configuration is not committed yet.
+    /// Until then, the cluster tolerates fewer failures than its size suggests. `is_future_voter`
+    /// tells from a learner's contact whether it is meant to vote.
+    pub fn awaits_promotion(&self, is_future_voter: impl Fn(&Bytes) -> bool) -> bool {
+        let id = self.config.id;
+        self.members.possibly_active(self.commit).any(|membership| {
+            let is_entering = membership.is_joint()
+                && membership.voters.contains(&id)
+                && !membership.outgoing.contains(&id);
+            let is_learner = membership.learners.contains(&id);
+            is_entering || (is_learner && is_future_voter(&membership.contact(id)))
+        })
     }
 
     /// The target of the current leadership transfer, if any.

@@ -61,7 +61,7 @@ pub fn why_no_leader(
     lost_quorum(nodes).or_else(|| all_respond.then_some(Problem::NoLeader))
 }
 
-/// Detects quorum loss caused by too many members losing their data directories. The others reject
+/// Detects quorum loss caused by too many voters losing their data directories. The others reject
 /// the new directories, so there is no split brain. That also rules out a unanimous election, which
 /// is the only one in which a node in doubt counts.
 fn lost_quorum(nodes: &[(&StatusResponse, Option<&NodeIdentity>)]) -> Option<Problem> {
@@ -71,12 +71,16 @@ fn lost_quorum(nodes: &[(&StatusResponse, Option<&NodeIdentity>)]) -> Option<Pro
     let mut new: Vec<u64> = empty.iter().map(|(report, _)| report.node_id).collect();
     new.retain(|id| took_part(*id, &old));
     new.sort_unstable();
-    let members = old.iter().map(|(_, identity)| identity.members.len()).max()?;
-    let last_index = old.iter().map(|(report, _)| report.last_index).max()?;
-    let doubted = old.iter().filter(|(report, _)| report.is_in_doubt).count();
+    let (newest, known) = old.iter().max_by_key(|(report, _)| report.last_index)?;
+    let last_index = newest.last_index;
+    let is_voter = |id: &u64| known.members.contains_key(id) && !known.learners.contains(id);
+    new.retain(is_voter);
+    let voters = known.members.keys().filter(|id| is_voter(id)).count();
+    let doubted =
+        old.iter().filter(|(report, _)| report.is_in_doubt && is_voter(&report.node_id)).count();
     let mut old: Vec<u64> = old.iter().map(|(report, _)| report.node_id).collect();
     old.sort_unstable();
-    let is_quorum_lost = !new.is_empty() && members <= 2 * (new.len() + doubted);
+    let is_quorum_lost = !new.is_empty() && voters <= 2 * (new.len() + doubted);
     is_quorum_lost.then_some(Problem::NewDirectories { new, old, last_index })
 }
 
@@ -430,6 +434,19 @@ mod tests {
         let expected = Problem::NewDirectories { new: vec![1], old: vec![2], last_index: 402 };
         assert_eq!(replication_problems(&seen.each_ref(), &seen.each_ref()), [expected]);
         assert!(replication_problems(&seen.each_ref(), &[]).is_empty(), "n2 may follow by now");
+    }
+
+    /// n3 was being readmitted as a learner when n2 lost its disk.
+    #[test]
+    fn learners_do_not_hide_a_lost_quorum() {
+        let report =
+            |node_id, last_index| StatusResponse { node_id, last_index, ..Default::default() };
+        let reports = [report(1, 9), report(2, 0), report(3, 9)];
+        let members = (1..=3).map(|id| (id, String::new())).collect();
+        let identity = NodeIdentity { members, learners: [3].into(), ..NodeIdentity::default() };
+        let nodes = reports.each_ref().map(|report| (report, Some(&identity)));
+        let expected = Problem::NewDirectories { new: vec![2], old: vec![1, 3], last_index: 9 };
+        assert_eq!(why_no_leader(&nodes, true), Some(expected));
     }
 
     #[test]

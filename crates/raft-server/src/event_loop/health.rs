@@ -31,6 +31,8 @@ pub(crate) struct NodeHealth {
     /// Whether the node is excluded from quorums: it has lost data, or it disagrees with its leader
     /// about a member's incarnation.
     pub(crate) is_excluded_from_majority: bool,
+    /// Whether the node is meant to vote, and its promotion is not committed yet.
+    pub(crate) awaits_promotion: bool,
     /// Whether the node is connected to a leader, and has followed it long enough to know the end
     /// of the log.
     pub(crate) has_leader: bool,
@@ -117,7 +119,7 @@ impl<S: StateMachine> EventLoop<S> {
         let is_new_leader =
             is_leader && node.id_at(status.commit).is_none_or(|id| id.term < node.term());
         let commit = if is_new_leader { node.last().index } else { status.commit };
-        let NodeView { is_member, has_lost_data, .. } = self.view;
+        let NodeView { is_member, has_lost_data, awaits_promotion, .. } = self.view;
         // Every leader appends an entry, so an empty state is never up to date.
         let committed_min = if status.leader.is_some() { Index(1) } else { Index(0) };
         NodeHealth {
@@ -125,6 +127,7 @@ impl<S: StateMachine> EventLoop<S> {
             is_member,
             is_excluded_from_majority: has_lost_data
                 || (is_member && self.leader_commit.is_ignored()),
+            awaits_promotion,
             has_leader: is_leader || is_following,
             committed: commit.max(self.driver.known_commit()).max(committed_min),
             disk_wait: self.driver.disk_wait(),

@@ -12,6 +12,7 @@ fn handle() -> (Handle, LoopChannels) {
         removed: false,
         is_member: true,
         is_joining: false,
+        awaits_promotion: false,
         has_lost_data: false,
         may_commit: false,
         members_as_of: Index(1),

@@ -337,6 +337,9 @@ impl HealthService {
             if health.is_excluded_from_majority {
                 return Err(EXCLUDED.to_owned());
             }
+            if health.awaits_promotion {
+                return Err("the node is waiting to be promoted to a voter".to_owned());
+            }
             if health.status.is_disputed {
                 return Err("the node's state differs from another member's".to_owned());
             }

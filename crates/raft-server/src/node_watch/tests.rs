@@ -17,6 +17,7 @@ fn leader() -> (Handle, LoopChannels) {
         leader: Some(ID),
         is_member: true,
         is_joining: false,
+        awaits_promotion: false,
         has_lost_data: false,
         may_commit: false,
         removed: false,

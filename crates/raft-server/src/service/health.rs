@@ -15,8 +15,8 @@ use crate::handle::NodeView;
 /// Only the leader serves this name, so that a load balancer can send writes to the leader.
 const LEADER_SERVICE: &str = "raft.Leader";
 
-/// Reports all services as serving while the node is a member, has its data, has caught up, and is
-/// neither shedding its clients nor shutting down.
+/// Reports all services as serving while the node is a member, has its data and its intended role,
+/// has caught up, and is neither shedding its clients nor shutting down.
 #[derive(Clone, Debug)]
 pub(crate) struct GrpcHealthService {
     /// The names of the node's services.
@@ -35,7 +35,7 @@ impl GrpcHealthService {
             LEADER_SERVICE => view.role == RoleName::Leader,
             _ if service.is_empty() || self.services.contains(&service) => {
                 let is_current = self.caught_up.is_cancelled() && self.shedding.borrow().is_none();
-                view.is_member && !view.has_lost_data && is_current
+                view.is_member && !view.has_lost_data && !view.awaits_promotion && is_current
             }
             _ => return ServingStatus::ServiceUnknown,
         };

@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use nix::sys::signal::Signal;
 use raft_api::pb;
+use raft_api::pb::MemberRole::{Learner, Voter};
 use serde_json::json;
 use test_support::{Cluster, Permit, connect, until};
 use tokio::task::JoinSet;
@@ -125,6 +126,41 @@ async fn a_newcomer_is_not_ready() {
     cluster.start_joining(1);
     await_response(&cluster, 1, "/readyz", 503, "the node is waiting to join the cluster").await;
     assert_eq!(get(&cluster, 1, "/livez"), Some((200, "ok".to_owned())));
+}
+
+/// A permanent learner is ready, but the cluster cannot count on a future voter yet.
+#[tokio::test]
+async fn a_future_voter_is_ready_only_after_its_promotion() {
+    let mut cluster = Cluster::with_newcomers(1, 2);
+    cluster.start(1);
+    cluster.put("key", b"value").await;
+    cluster.join(2);
+    cluster.join(3);
+    let set_roles = async |roles: [pb::MemberRole; 3]| {
+        let members = (1..).zip(roles).map(|(id, role)| cluster.member(id, role)).collect();
+        let future_voters = vec![2];
+        let request = pb::SetConfigurationRequest { members, future_voters, ..Default::default() };
+        until("the configuration", async || {
+            let response = cluster.management(1).await.set_configuration(request.clone()).await;
+            response.is_ok_and(|response| response.into_inner().header.unwrap().success)
+        })
+        .await;
+    };
+    let grpc_health = async || {
+        let mut health = HealthClient::new(connect(&cluster.client_address(2)).await);
+        health.check(HealthCheckRequest::default()).await.unwrap().into_inner().status()
+    };
+
+    set_roles([Voter, Learner, Learner]).await;
+    await_response(&cluster, 3, "/readyz", 200, "ok").await;
+    until("the key", async || cluster.status(2).await.keys == 1).await;
+    let reason = "the node is waiting to be promoted to a voter";
+    await_response(&cluster, 2, "/readyz", 503, reason).await;
+    assert_eq!(grpc_health().await, ServingStatus::NotServing);
+
+    set_roles([Voter, Voter, Learner]).await;
+    await_response(&cluster, 2, "/readyz", 200, "ok").await;
+    until("gRPC health", async || grpc_health().await == ServingStatus::Serving).await;
 }
 
 /// All other requests get a response too, and do not disturb the node.

@@ -90,6 +90,7 @@ fn script(drill: Drill) -> (&'static str, Script) {
         Drill::QuorumInDoubt => ("a node in doubt confirms nothing", lost_state::quorum_in_doubt),
         Drill::CandidateInDoubt => ("a copy needs every vote", lost_state::candidate_in_doubt),
         Drill::Readmission => ("only a dead process is replaced", lost_state::readmission),
+        Drill::RollingReplacement => ("ready nodes keep the quorum", lost_state::replacements),
         Drill::PriorityFailover => ("priorities delay no failover", priorities::failover),
         Drill::Handback => ("a handover fails no request", priorities::handback),
         Drill::CrashLoop => ("a crash loop attracts no leadership", priorities::crash_loop),

@@ -55,6 +55,7 @@ impl Fixture {
             leader,
             is_member: true,
             is_joining: false,
+            awaits_promotion: false,
             has_lost_data: false,
             may_commit: false,
             removed: false,

@@ -121,6 +121,23 @@ pub(super) fn readmission(cluster: &mut Cluster<'_>) -> Checked {
     })
 }
 
+/// An operator replaces one disk after another, each as soon as all nodes are ready. Some of the
+/// new disks are slow.
+pub(super) fn replacements(cluster: &mut Cluster<'_>) -> Checked {
+    let ids = cluster.world.env.scenario.ids();
+    for _ in 0..4 {
+        let id = cluster.rng.pick(&ids);
+        let slowdown = cluster.rng.pick(&[1, 1, 20]);
+        cluster.world.wipe_member(id);
+        cluster.host(id).slow_down(slowdown);
+        cluster.start(id)?;
+        let deadline_us = cluster.now_us() + 3 * ELECTIONS_US;
+        let is_ready = cluster.world.run_until(deadline_us, World::are_all_ready)?;
+        cluster.ensure(is_ready, &format!("{id} has not become ready"))?;
+    }
+    cluster.await_recovery(ELECTIONS_US)
+}
+
 /// The request with which an initial member starts an election.
 fn pre_vote(cluster: &Cluster<'_>, id: NodeId) -> Message {
     let node = cluster.node(id);

@@ -1,0 +1,50 @@
+//! What the readiness probes promise to an operator who waits for them.
+
+use raft_core::NodeId;
+
+use super::World;
+use crate::contact;
+use crate::host::Host;
+use crate::invariants::{Violation, has_quorum};
+
+impl World {
+    /// Whether every member would pass a readiness probe.
+    pub(super) fn are_all_ready(&self) -> bool {
+        let membership = self.env.witness.ledger.membership();
+        let members = membership.voters.iter().chain(&membership.outgoing);
+        members.chain(&membership.learners).all(|&id| self.is_ready(id))
+    }
+
+    /// The server's probe makes a linearizable read, so the node knows of every commit.
+    fn is_ready(&self, id: NodeId) -> bool {
+        self.hosts.get(&id).and_then(Host::replica).is_some_and(|replica| {
+            let node = replica.node();
+            self.env.witness.ledger.commit() <= node.commit_index()
+                && node.leader().is_some()
+                && node.is_own_member()
+                && !node.is_in_doubt()
+                && !node.awaits_promotion(contact::wants_vote)
+        })
+    }
+
+    /// Checks that a cluster whose nodes are all ready survives the loss of any minority of the
+    /// nodes that are meant to vote.
+    pub(super) fn check_ready_cluster(&self) -> Result<(), Violation> {
+        let membership = self.env.witness.ledger.membership();
+        let future_voters = contact::awaiting_promotion(membership).count();
+        // Otherwise the nodes that are meant to vote are the voters, and any majority is a quorum.
+        if (future_voters == 0 && !membership.is_joint()) || !self.are_all_ready() {
+            return Ok(());
+        }
+        // The worst losses are those of nodes that vote in both configurations.
+        let mut voters = Vec::from_iter(membership.voters.iter().copied());
+        voters.sort_by_key(|id| !membership.outgoing.contains(id));
+        voters.truncate((voters.len() + future_voters).saturating_sub(1) / 2);
+        if has_quorum(membership, |id| !voters.contains(&id)) {
+            return Ok(());
+        }
+        let description =
+            format!("all nodes are ready, but {membership} has no quorum without {voters:?}");
+        Err(Violation::named("a ready cluster survives the loss of a minority")(description))
+    }
+}
