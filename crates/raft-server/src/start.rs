@@ -45,7 +45,7 @@ mod data_dir;
 mod disk_threads;
 mod joining;
 mod running;
-mod survivors;
+mod unlisted_learner;
 
 use std::path::PathBuf;
 use std::sync::atomic::Ordering;
@@ -183,7 +183,7 @@ async fn run_once<S: StateMachine + Default>(
     let recording = options.record.clone().map(|dir| start_recording(dir, id)).transpose()?;
     let sink = recording.as_ref().map(Recording::sink);
     let disk = reuse_or_create_disk(cached_disk, options, node)?;
-    let joins = options.joins || survivors::must_join(config, node, &*disk, &security).await;
+    let joins = options.joins || unlisted_learner::must_join(config, node, &*disk, &security).await;
     let bootstrap = if joins { Membership::default() } else { config.membership() };
     let warning = warn_if_slow(id, STALL_THRESHOLD);
     let is_copy = options.debug_faults.is_none() && origin::is_copy(&node.data_dir);
