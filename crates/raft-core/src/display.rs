@@ -276,6 +276,7 @@ impl Display for Input {
             Self::RestoreEvicted(entries) => write!(f, "restore {} evicted entries", entries.len()),
             Self::Delegate(to) => write!(f, "delegate to {to}"),
             Self::Excuse(voters) => write!(f, "excuse {} voters", voters.len()),
+            Self::Consult(nodes) => write!(f, "consult {} nodes", nodes.len()),
         }
     }
 }

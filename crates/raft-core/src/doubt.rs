@@ -12,16 +12,21 @@
 //!   candidate that it voted for earlier does not have this entry.
 //! * The leader was elected unanimously, so no voter was campaigning in a later term.
 //!
+//! A stale copy has a stale membership too, and a learner may have outlived all voters' state. So
+//! before a unanimous election, the candidate also *consults* the non-voters that the application
+//! lists. It sends them PreVote, and does not campaign until none of them has a newer log.
+//!
 //! # Invariants
 //!
 //! * A vote in doubt counts only in a unanimous election, and a candidate in doubt needs one.
+//! * A PreVote round that needs a vote in doubt also needs the consent of every consulted node.
 //! * Until the leader has a proof, it counts no response of the node towards a quorum.
 //! * The doubt is part of the hard state. It ends in a write that follows all entries up to the
 //!   clearance, and that also records the leader as the node's vote.
 
 use alloc::collections::BTreeMap;
 
-use crate::effects::Event;
+use crate::effects::{DropReason, Event};
 use crate::message::{Body, Message, VoteReply};
 use crate::node::Node;
 use crate::progress::Peer;
@@ -66,6 +71,10 @@ impl Ballot {
     pub(crate) fn new(granted: bool, doubt: Option<Doubt>) -> Self {
         if granted { doubt.map_or(Self::Granted, Self::GrantedInDoubt) } else { Self::Rejected }
     }
+
+    pub(crate) fn is_in_doubt(&self) -> bool {
+        matches!(self, Self::GrantedInDoubt(_))
+    }
 }
 
 impl Peer {
@@ -105,6 +114,7 @@ impl Node {
             && message.term == Term(0)
             && message.doubt.is_none()
             && self.is_bootstrapping()
+            && self.members.active().is_voter(message.from)
         {
             self.effects.events.push(Event::VoterIsJoining { voter: message.from });
         }
@@ -138,13 +148,51 @@ impl Node {
 impl Node {
     /// Counts votes. A candidate wins with a quorum that is not in doubt, or unanimously.
     pub(crate) fn tally(&self, votes: &BTreeMap<NodeId, Ballot>) -> VoteResult {
-        let majority = if self.hard_state.in_doubt {
-            VoteResult::Lost
+        self.tally_majority(votes).max(self.tally_unanimous(votes))
+    }
+
+    /// Like [`Node::tally`], but a unanimous result also needs the consulted non-voters.
+    pub(crate) fn tally_pre_votes(&self, votes: &BTreeMap<NodeId, Ballot>) -> VoteResult {
+        let consent = self.consulted_non_voters().map(|id| match votes.get(&id) {
+            Some(Ballot::Rejected) => VoteResult::Lost,
+            Some(Ballot::Granted | Ballot::GrantedInDoubt(_)) => VoteResult::Won,
+            None => VoteResult::Pending,
+        });
+        self.tally_majority(votes).max(consent.fold(self.tally_unanimous(votes), VoteResult::min))
+    }
+
+    fn tally_majority(&self, votes: &BTreeMap<NodeId, Ballot>) -> VoteResult {
+        if self.hard_state.in_doubt {
+            return VoteResult::Lost;
+        }
+        let vote = |id| votes.get(&id).map(|ballot| *ballot == Ballot::Granted);
+        quorum::tally(self.members.active(), vote)
+    }
+
+    /// The consulted nodes that have no vote in this node's configuration.
+    pub fn consulted_non_voters(&self) -> impl Iterator<Item = NodeId> {
+        let is_non_voter =
+            |id: &NodeId| *id != self.config.id && !self.members.active().is_voter(*id);
+        self.consulted.iter().copied().filter(is_non_voter)
+    }
+
+    /// What a response to PreVote counts as. An empty node may reject a request that is not meant
+    /// for its disk. If it is only consulted, it is enough that it has never seen a term.
+    pub(crate) fn pre_vote_ballot(&self, message: &Message, reply: &VoteReply) -> Ballot {
+        let is_unused = message.term == Term(0) && !self.members.active().is_voter(message.from);
+        Ballot::new(reply.granted || is_unused, message.doubt)
+    }
+
+    /// Drops a message that is not from a known member, unless it is a consulted node's response.
+    pub(crate) fn on_unverified_message(&mut self, message: &Message, reason: DropReason) {
+        if let Body::PreVoteReply(reply) = &message.body
+            && matches!(reason, DropReason::NotAMember | DropReason::WrongIncarnation)
+            && self.consulted_non_voters().any(|id| id == message.from)
+        {
+            self.on_pre_vote_reply(message, reply);
         } else {
-            let vote = |id| votes.get(&id).map(|ballot| *ballot == Ballot::Granted);
-            quorum::tally(self.members.active(), vote)
-        };
-        majority.max(self.tally_unanimous(votes))
+            self.drop_message(message.from, reason);
+        }
     }
 
     /// Counts votes for an election that needs every voter. The first election does not wait for

@@ -22,6 +22,7 @@
 //! * Timeouts affect only liveness, never safety.
 
 use alloc::collections::{BTreeMap, BTreeSet, VecDeque};
+use alloc::vec::Vec;
 use core::time::Duration;
 
 use crate::doubt::{Ballot, Doubt};
@@ -73,7 +74,19 @@ impl Node {
             let vote_request = self.vote_request(to, false);
             self.send_with_term(to, request_term, Body::PreVote(vote_request));
         }
+        if self.hard_state.in_doubt {
+            self.consult_non_voters();
+        }
         self.campaign_if_pre_vote_won();
+    }
+
+    /// Sends PreVote to the non-voters that a unanimous election waits for. Other elections do not
+    /// involve them.
+    fn consult_non_voters(&mut self) {
+        for to in Vec::from_iter(self.consulted_non_voters()) {
+            let vote_request = self.vote_request(to, false);
+            self.send_with_term(to, self.next_term(), Body::PreVote(vote_request));
+        }
     }
 
     /// Sends RequestVote once the term, the node's vote and the advertised log are durable.
@@ -198,18 +211,20 @@ impl Node {
         }
     }
 
-    pub(crate) fn on_pre_vote_reply(
-        &mut self,
-        from: NodeId,
-        reply: &VoteReply,
-        doubt: Option<Doubt>,
-    ) {
+    pub(crate) fn on_pre_vote_reply(&mut self, message: &Message, reply: &VoteReply) {
         let request_term = self.next_term();
+        let ballot = self.pre_vote_ballot(message, reply);
         let Role::PreCandidate(campaign) = &mut self.role else { return };
-        if reply.asked == request_term {
-            campaign.votes.insert(from, Ballot::new(reply.granted, doubt));
-            self.campaign_if_pre_vote_won();
+        if reply.asked != request_term {
+            return;
         }
+        let is_first_doubt =
+            ballot.is_in_doubt() && !campaign.votes.values().any(Ballot::is_in_doubt);
+        campaign.votes.insert(message.from, ballot);
+        if is_first_doubt && !self.hard_state.in_doubt {
+            self.consult_non_voters();
+        }
+        self.campaign_if_pre_vote_won();
     }
 
     /// Handles RequestVote. Grants at most one vote per term (§5.2), and only to a candidate whose
@@ -302,7 +317,7 @@ impl Node {
 
     fn campaign_if_pre_vote_won(&mut self) {
         let Role::PreCandidate(campaign) = &self.role else { return };
-        match self.tally(&campaign.votes) {
+        match self.tally_pre_votes(&campaign.votes) {
             VoteResult::Won => self.campaign(false),
             // Too many rejections. Wait to hear from a leader, or for the next timeout.
             VoteResult::Lost => self.lose_election(),
@@ -427,7 +442,7 @@ impl Node {
         Campaign { votes: self.own_vote(), deadline: self.random_campaign_deadline() }
     }
 
-    fn other_voters(&self) -> alloc::vec::Vec<NodeId> {
+    fn other_voters(&self) -> Vec<NodeId> {
         let membership = self.members.active();
         let mut voters = membership.voters.clone();
         voters.extend(&membership.outgoing);

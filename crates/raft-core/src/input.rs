@@ -108,6 +108,9 @@ pub enum Input {
     /// Lets the first election proceed without these voters, if the others are a quorum. This is
     /// safe only if they have no data. Replaces the previous set.
     Excuse(BTreeSet<NodeId>),
+    /// Makes a unanimous election wait for these nodes as well, although they may not be voters in
+    /// this node's log. Give it before the first tick. Replaces the previous set.
+    Consult(BTreeSet<NodeId>),
 }
 
 impl Input {
@@ -123,6 +126,7 @@ impl Input {
                 | Self::RestoreEvicted(_)
                 | Self::Delegate(_)
                 | Self::Excuse(_)
+                | Self::Consult(_)
         )
     }
 }

@@ -94,6 +94,8 @@ pub struct Node {
     pub(crate) undecided: u32,
     /// The voters that the first election does not wait for.
     pub(crate) excused: BTreeSet<NodeId>,
+    /// The nodes that a unanimous election waits for, besides the voters.
+    pub(crate) consulted: BTreeSet<NodeId>,
     /// The time until which this node may campaign although it is not a voter in its own log: see
     /// [`Node::allow_campaign`].
     pub(crate) promotable_until: Instant,
@@ -169,6 +171,7 @@ impl Node {
             voted_at: None,
             undecided: 0,
             excused: BTreeSet::new(),
+            consulted: BTreeSet::new(),
             promotable_until: Instant(0),
             awaited_successor: None,
             removed: None,
@@ -226,6 +229,7 @@ impl Node {
             Input::RestoreEvicted(entries) => self.log.restore_evicted(&entries),
             Input::Delegate(to) => self.delegate(to),
             Input::Excuse(voters) => self.excused = voters,
+            Input::Consult(nodes) => self.consulted = nodes,
         }
         // Debug builds check the invariants after every input. Other builds check them only when
         // the effects are taken, which is still before anything is sent.
@@ -353,7 +357,7 @@ impl Node {
     fn on_message(&mut self, message: Message) {
         let from = message.from;
         if let Err(reason) = self.verify_sender(&message) {
-            self.drop_message(from, reason);
+            self.on_unverified_message(&message, reason);
             return;
         }
         if let Body::PreVote(request) | Body::Vote(request) = &message.body
@@ -372,7 +376,7 @@ impl Node {
         self.note_doubt(from, message.doubt);
         match message.body {
             Body::PreVote(request) => self.on_pre_vote(from, message.term, &request),
-            Body::PreVoteReply(reply) => self.on_pre_vote_reply(from, &reply, message.doubt),
+            Body::PreVoteReply(ref reply) => self.on_pre_vote_reply(&message, reply),
             Body::Vote(request) => self.on_vote(from, &request),
             Body::VoteReply(reply) => self.on_vote_reply(from, &reply, message.doubt),
             Body::Append(append) => self.on_append(from, append),
@@ -403,7 +407,7 @@ impl Node {
             }
             // A PreVote response is about this node's prospective term, so it is valid even if the
             // sender's own term is stale.
-            Body::PreVoteReply(reply) => self.on_pre_vote_reply(message.from, reply, message.doubt),
+            Body::PreVoteReply(reply) => self.on_pre_vote_reply(message, reply),
             // A committed entry stays committed, whatever the term of the message.
             Body::Removed { as_of } => self.on_removed(message.from, *as_of),
             Body::VoteReply(_)

@@ -252,6 +252,11 @@ impl<S: StateMachine> Driver<S> {
         self.replica.excuse(voters);
     }
 
+    /// See [`Replica::consult`].
+    pub fn consult(&mut self, nodes: BTreeSet<NodeId>) {
+        self.replica.consult(nodes);
+    }
+
     /// See [`Replica::take_slow_call`].
     pub fn take_slow_call(&mut self) -> Option<SlowCall> {
         self.replica.take_slow_call()

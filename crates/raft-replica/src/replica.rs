@@ -230,6 +230,11 @@ impl<S: StateMachine> Replica<S> {
         self.node.step(self.node.now(), Input::Excuse(voters));
     }
 
+    /// Makes a unanimous election wait for these nodes too; see [`Input::Consult`].
+    pub fn consult(&mut self, nodes: BTreeSet<NodeId>) {
+        self.node.step(self.node.now(), Input::Consult(nodes));
+    }
+
     /// Delegates the commit of the durable entries to a follower; see [`Input::Delegate`].
     pub(crate) fn delegate(&mut self, to: NodeId) {
         self.node.step(self.node.now(), Input::Delegate(to));

@@ -47,7 +47,7 @@ use tokio::task::JoinSet;
 use tokio::time::Sleep;
 use tokio_util::sync::{CancellationToken, WaitForCancellationFuture};
 
-use self::bootstrap::Excused;
+use self::bootstrap::Electorate;
 pub(crate) use self::events::Counters;
 use self::events::Reporter;
 use self::health::LeaderCommit;
@@ -86,7 +86,7 @@ pub(crate) struct EventLoop<S: StateMachine> {
     timer_at: Option<Instant>,
     view: NodeView,
     reporter: Reporter,
-    excused: Excused,
+    electorate: Electorate,
     data_dir: PathBuf,
     counters: Arc<Counters>,
     store_gauges: StoreGauges,
@@ -200,7 +200,7 @@ impl<S: StateMachine> EventLoop<S> {
             timer_at: None,
             view,
             reporter: Reporter::new(me, Arc::clone(&counters)),
-            excused: Excused::default(),
+            electorate: Electorate::default(),
             data_dir,
             counters,
             store_gauges: StoreGauges::default(),
@@ -342,7 +342,7 @@ impl<S: StateMachine> EventLoop<S> {
     /// Steps the driver and executes the resulting effects in order.
     fn turn(&mut self) {
         self.driver.set_memory_limits(self.outputs.budget.limits());
-        self.update_excused();
+        self.update_electorate();
         let proposed_at = StdInstant::now();
         let now = self.clock.now();
         self.driver.step(now, &self.outputs);
@@ -446,8 +446,8 @@ impl<S: StateMachine> EventLoop<S> {
                     self.driver.set_time_offset(ms);
                     send_reply(reply, ());
                 }
-                LoopQuery::Excuse(voters, reply) => {
-                    self.excused.by_operator = voters;
+                LoopQuery::Excuse(nodes, reply) => {
+                    self.electorate.excused_by_operator = nodes;
                     send_reply(reply, ());
                 }
                 LoopQuery::CopyState(reply) => {
@@ -524,7 +524,7 @@ impl<S: StateMachine> EventLoop<S> {
         let has_timeout = events.iter().any(is_timeout);
         let view = self.reporter.report(self.view, events, self.driver.replica().node().last());
         if has_timeout {
-            self.log_unreachable_voters();
+            self.log_unreachable_nodes();
         }
         if self.view.role == RoleName::PreCandidate && view.role != RoleName::PreCandidate {
             self.outputs.peers.withdraw_pre_votes();
@@ -572,7 +572,7 @@ impl<S: StateMachine> EventLoop<S> {
     }
 
     fn on_messages(&mut self, now: Instant, batch: Vec<Message>) {
-        self.update_excused();
+        self.update_electorate();
         for message in batch {
             self.leader_commit.on_message(&message);
             self.outputs.peers.record_reply(&message);

@@ -77,7 +77,7 @@ pub(crate) enum LoopQuery {
     Trace { all: bool, reply: oneshot::Sender<raft_api::pb::GetMessageTraceResponse> },
     /// Keeps log time this many milliseconds ahead of the wall clock. Only used by tests.
     TimeOffset(u64, oneshot::Sender<()>),
-    /// Lets the first election proceed without these voters.
+    /// Lets the first election proceed without these nodes.
     Excuse(BTreeSet<NodeId>, oneshot::Sender<()>),
     /// Requests a copy of the state, if it is intact and has been up to date since the start.
     CopyState(oneshot::Sender<Option<StateCopy>>),

@@ -80,9 +80,9 @@
             campaign.votes.insert(from, Ballot::new(reply.granted, doubt));
             self.become_leader_if_elected();
     - file: crates/raft-core/src/node.rs
-      find: Body::PreVoteReply(reply) => self.on_pre_vote_reply(message.from, reply, message.doubt),
+      find: Body::PreVoteReply(reply) => self.on_pre_vote_reply(message, reply),
       replace: |
-        Body::PreVoteReply(reply) => self.on_pre_vote_reply(message.from, reply, message.doubt),
+        Body::PreVoteReply(reply) => self.on_pre_vote_reply(message, reply),
         Body::VoteReply(reply) => {
             self.on_vote_reply(message.from, reply, message.doubt);
         }

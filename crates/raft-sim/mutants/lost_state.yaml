@@ -12,8 +12,8 @@
     - simulation
   places:
     - file: crates/raft-core/src/doubt.rs
-      find: let majority = if self.hard_state.in_doubt {
-      replace: let majority = if false {
+      find: if self.hard_state.in_doubt { return VoteResult::Lost;
+      replace: if false { return VoteResult::Lost;
 
 - name: an acknowledgement in doubt counts for a commit
   found_by:
@@ -94,6 +94,24 @@
     - file: crates/raft-replica/src/driver/readmission.rs
       find: set_wants_vote(&mut target, id, true, env);
       replace: ''
+
+- name: a unanimous election waits for no other node
+  found_by:
+    - simulation
+    - script doubt/learner_with_newer_log_takes_over
+  places:
+    - file: crates/raft-core/src/election.rs
+      find: self.tally_pre_votes(&campaign.votes)
+      replace: self.tally(&campaign.votes)
+
+- name: a consulted node's rejection counts as consent
+  found_by:
+    - simulation
+    - script doubt/learner_with_newer_log_takes_over
+  places:
+    - file: crates/raft-core/src/doubt.rs
+      find: Some(Ballot::Rejected) => VoteResult::Lost,
+      replace: Some(Ballot::Rejected) => VoteResult::Won,
 
 - name: a future voter is ready
   found_by:

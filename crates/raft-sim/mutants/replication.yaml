@@ -66,9 +66,9 @@
     - explore --terms 2 --entries 0 --hints 0 --timeouts 2 --crashes 0 --audit
   places:
     - file: crates/raft-core/src/node.rs
-      find: Body::PreVoteReply(reply) => self.on_pre_vote_reply(message.from, reply, message.doubt),
+      find: Body::PreVoteReply(reply) => self.on_pre_vote_reply(message, reply),
       replace: |
-        Body::PreVoteReply(reply) => self.on_pre_vote_reply(message.from, reply, message.doubt),
+        Body::PreVoteReply(reply) => self.on_pre_vote_reply(message, reply),
         Body::AppendReply(reply) => {
             self.on_append_reply(message.from, reply);
         }

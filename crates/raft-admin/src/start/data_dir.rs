@@ -30,7 +30,7 @@ pub fn log_copy(node: &NodeConfig) {
     tracing::warn!(
         node = %node.id, data_dir = %node.data_dir.display(),
         "the data directory is a copy, and may be stale: this node does not count towards a \
-         majority until a leader has caught it up, or all voters take part in an election"
+         majority until a leader has caught it up, or all nodes take part in an election"
     );
 }
 

@@ -1,8 +1,10 @@
 //! Roles and leader priorities in the cluster file, against real servers.
 
 use std::fs;
+use std::process::Command;
 use std::time::Duration;
 
+use nix::sys::signal::Signal;
 use raft_sdk::{Member, MemberRole, MembershipChange};
 use serde_json::Value;
 use test_support::until;
@@ -125,13 +127,48 @@ async fn empty_voter_does_not_replace_the_data_of_a_learner() {
     until("the learner to have the key", async || status(&joiners)["nodes"][1]["keys"] == 1).await;
     joiners.wipe(1);
     joiners.start_with(1, "goal.yaml", &[]);
-    joiners.cluster.wait_for_log(1, "waiting to join");
+    joiners.cluster.wait_for_log(1, "a peer expects a different data directory");
     until("the advice", async || {
         let status = status(&joiners);
         assert_ne!(status["nodes"][0]["role"], "leader");
         status["problems"].to_string().contains("from the data on n2 with `raft-server recover`")
     })
     .await;
+}
+
+/// On loopback, only a node that refuses connections is excused, so the learner is paused.
+#[tokio::test]
+async fn bootstrap_waits_for_a_silent_learner_until_it_is_excused() {
+    let mut joiners = start(&["", "role: learner"], &[2], &[]);
+    joiners.cluster.status(2).await;
+    joiners.cluster.signal(2, Signal::SIGSTOP);
+    joiners.start_with(1, "goal.yaml", &[]);
+    joiners.cluster.wait_for_log(1, "waiting for n2: this node has no data");
+    assert_eq!(joiners.cluster.status(1).await.last_index, 0);
+
+    let _bootstrap = joiners.waiting("set-config --file goal.yaml --bootstrap", "without n2").await;
+    joiners.cluster.wait_for_log(1, "became the leader");
+}
+
+#[tokio::test]
+async fn restored_voter_gets_its_later_writes_from_the_learner() {
+    let mut joiners = start(&["", "role: learner"], &[1, 2], &[]);
+    joiners.succeeds("-f goal.yaml put key old");
+    let dir = joiners.cluster.data_dir(1);
+    let backup = joiners.cluster.path("backup");
+    joiners.kill(&[1]);
+    assert!(Command::new("cp").arg("-a").arg(&dir).arg(&backup).status().unwrap().success());
+    joiners.start_with(1, "goal.yaml", &[]);
+    joiners.succeeds("-f goal.yaml put later new");
+    until("the learner to have both keys", async || joiners.cluster.status(2).await.keys == 2)
+        .await;
+
+    joiners.wipe(1);
+    fs::rename(&backup, &dir).unwrap();
+    joiners.start_with(1, "goal.yaml", &[]);
+    assert_eq!(joiners.succeeds("-f goal.yaml get later -o raw").trim(), "new");
+    until("n1 to lead", async || joiners.cluster.status(1).await.leader_id == 1).await;
+    assert_eq!(joiners.cluster.status(1).await.keys, 2);
 }
 
 #[tokio::test]

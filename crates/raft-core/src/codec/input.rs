@@ -4,6 +4,7 @@
 //! The first byte doubles as the kind of a recording's frame, so it must differ from the other
 //! kinds in `record/frame.rs`.
 
+use alloc::collections::BTreeSet;
 use alloc::vec::Vec;
 
 use bytes::Bytes;
@@ -27,6 +28,7 @@ const RESTORE_EVICTED: u8 = 8;
 const EXTENSION: u8 = 9;
 const DELEGATE: u8 = 10;
 const EXCUSE: u8 = 11;
+const CONSULT: u8 = 12;
 
 // The tag after the time.
 const TICK: u8 = 0;
@@ -110,11 +112,14 @@ pub(crate) fn put_step(out: &mut Vec<u8>, now: Instant, input: &Input) {
             }
         }
         Input::Delegate(to) => put_number(out, DELEGATE, to.0),
-        Input::Excuse(voters) => {
-            out.push(EXCUSE);
-            put_ids(out, voters);
-        }
+        Input::Excuse(voters) => put_nodes(out, EXCUSE, voters),
+        Input::Consult(nodes) => put_nodes(out, CONSULT, nodes),
     }
+}
+
+fn put_nodes(out: &mut Vec<u8>, kind: u8, nodes: &BTreeSet<NodeId>) {
+    out.push(kind);
+    put_ids(out, nodes);
 }
 
 /// Decodes a step, given its first byte. A step without a time of its own happens at `previous`.
@@ -136,6 +141,7 @@ pub(crate) fn take_step(kind: u8, from: &mut Bytes, previous: Instant) -> Option
         }
         DELEGATE => Input::Delegate(NodeId(take_u64(from)?)),
         EXCUSE => Input::Excuse(take_ids(from)?),
+        CONSULT => Input::Consult(take_ids(from)?),
         _ => return None,
     };
     Some((previous, input))

@@ -212,6 +212,8 @@ fn inputs() -> impl Strategy<Value = Input> {
         any::<u64>().prop_map(|index| Input::Evict(Index(index))),
         vec(entries(), 0..4).prop_map(Input::RestoreEvicted),
         any::<u64>().prop_map(|to| Input::Delegate(NodeId(to))),
+        vec(any::<u64>(), 0..4)
+            .prop_map(|ids| Input::Consult(ids.into_iter().map(NodeId).collect())),
     ]
 }
 

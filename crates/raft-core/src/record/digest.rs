@@ -130,6 +130,7 @@ impl Digest {
             undecided,
             awaited_successor,
             excused,
+            consulted: _,
             promotable_until,
             removed,
             staging,

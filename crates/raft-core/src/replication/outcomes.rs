@@ -115,7 +115,8 @@ impl Node {
             | Input::Evict(_)
             | Input::RestoreEvicted(_)
             | Input::Delegate(_)
-            | Input::Excuse(_) => (),
+            | Input::Excuse(_)
+            | Input::Consult(_) => (),
         }
     }
 }

@@ -49,6 +49,9 @@ impl goldenscript::Runner for Script {
             Verb::Excuse { id, absent } => {
                 self.cluster.step(NodeId(*id), Input::Excuse([NodeId(*absent)].into()));
             }
+            Verb::Consult { id, other } => {
+                self.cluster.step(NodeId(*id), Input::Consult([NodeId(*other)].into()));
+            }
             _ => self.act(verb),
         }
         self.cluster.check();

@@ -184,6 +184,8 @@ pub(crate) enum Verb {
     Doubt { id: u64 },
     /// Lets the first node win the first election without the second.
     Excuse { id: u64, absent: u64 },
+    /// Makes the first node's unanimous elections wait for the second.
+    Consult { id: u64, other: u64 },
     /// The node creates a snapshot of the committed state.
     Snapshot { id: u64 },
     /// Elects the node: its election timeout expires, and all messages are delivered. Prints the

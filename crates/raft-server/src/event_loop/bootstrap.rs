@@ -1,8 +1,9 @@
-//! Decides which voters the first election need not wait for.
+//! Decides which nodes the first election, or any other unanimous one, waits for.
 //!
-//! An absent voter may hold the cluster's data, so a new cluster waits for all its nodes. There are
-//! two exceptions: an operator's override, and a cluster on one machine, whose nodes are commonly
-//! started by hand and share their disk.
+//! An absent node may hold the cluster's data, so such an election waits for all nodes in the
+//! cluster file. There are two exceptions: an operator's override, and a cluster on one machine,
+//! whose nodes are commonly started by hand and share their disk. Neither excuses a voter after the
+//! first election.
 
 use std::collections::BTreeSet;
 
@@ -12,43 +13,63 @@ use raft_replica::StateMachine;
 use super::EventLoop;
 use crate::transport::Reachability;
 
-/// The voters that are excused from the first election.
+/// The nodes that a unanimous election waits for.
 #[derive(Debug, Default)]
-pub(super) struct Excused {
-    /// Whether voters that refuse connections are excused.
-    includes_stopped: bool,
-    pub(super) by_operator: BTreeSet<NodeId>,
-    /// The set that the replica has.
-    current: BTreeSet<NodeId>,
+pub(super) struct Electorate {
+    /// The nodes in the cluster file. Without one, the learners in the log take their place.
+    listed: Option<BTreeSet<NodeId>>,
+    /// Whether nodes that refuse connections are excused.
+    excuses_stopped: bool,
+    pub(super) excused_by_operator: BTreeSet<NodeId>,
+    /// The sets that the replica has.
+    excused: BTreeSet<NodeId>,
+    consulted: BTreeSet<NodeId>,
 }
 
 impl<S: StateMachine> EventLoop<S> {
-    /// Lets a majority bootstrap the cluster while the other nodes are not running.
-    pub(crate) fn with_majority_bootstrap(mut self, is_allowed: bool) -> Self {
-        self.excused.includes_stopped = is_allowed;
+    /// Sets the nodes in the cluster file, and whether an election may proceed without those that
+    /// are not running.
+    pub(crate) fn with_electorate(
+        mut self,
+        listed: Option<BTreeSet<NodeId>>,
+        excuses_stopped: bool,
+    ) -> Self {
+        self.electorate = Electorate { listed, excuses_stopped, ..Electorate::default() };
+        self.update_electorate();
         self
     }
 
-    /// Tells a replica that is waiting for the first election which voters are excused now.
-    pub(super) fn update_excused(&mut self) {
+    /// Tells a replica without a leader which nodes are consulted and excused now.
+    pub(super) fn update_electorate(&mut self) {
         let node = self.driver.replica().node();
-        if !node.is_bootstrapping() {
+        if node.leader().is_some() {
             return;
         }
+        let electorate = &mut self.electorate;
+        let is_bootstrapping = node.is_bootstrapping();
         let is_excused = |id: &NodeId| {
             let is_stopped = self.outputs.peers.reachability(*id) == Reachability::Refused;
-            self.excused.by_operator.contains(id) || (is_stopped && self.excused.includes_stopped)
+            (is_bootstrapping && electorate.excused_by_operator.contains(id))
+                || (is_stopped && electorate.excuses_stopped)
         };
-        let excused: BTreeSet<_> =
-            node.membership().voters.iter().copied().filter(is_excused).collect();
-        if excused != self.excused.current {
-            self.excused.current.clone_from(&excused);
+        let membership = node.membership();
+        // The initial members are those in the file, unless an operator has chosen fewer.
+        let listed = electorate.listed.as_ref().filter(|_| !is_bootstrapping);
+        let listed = listed.unwrap_or(&membership.learners);
+        let consulted: BTreeSet<_> = listed.iter().copied().filter(|id| !is_excused(id)).collect();
+        let excused: BTreeSet<_> = membership.voters.iter().copied().filter(is_excused).collect();
+        if consulted != electorate.consulted {
+            electorate.consulted.clone_from(&consulted);
+            self.driver.consult(consulted);
+        }
+        if is_bootstrapping && excused != electorate.excused {
+            electorate.excused.clone_from(&excused);
             self.driver.excuse(excused);
         }
     }
 
-    /// Logs the voters that keep this node from winning an election.
-    pub(super) fn log_unreachable_voters(&mut self) {
+    /// Logs the nodes that keep this node from winning an election.
+    pub(super) fn log_unreachable_nodes(&mut self) {
         let node = self.driver.replica().node();
         if node.leader().is_some() || !node.is_own_member() {
             return;
@@ -58,10 +79,12 @@ impl<S: StateMachine> EventLoop<S> {
             *id != self.me && self.outputs.peers.reachability(*id) != Reachability::Connected
         };
         let unreachable: Vec<_> = voters.iter().copied().filter(is_unreachable).collect();
-        let are_excused = unreachable.iter().all(|id| self.excused.current.contains(id));
+        let mut awaited = unreachable.clone();
+        awaited.extend(node.consulted_non_voters().filter(is_unreachable));
+        let are_excused = awaited.iter().all(|id| self.electorate.excused.contains(id));
         let could_bootstrap = node.is_bootstrapping() && are_excused;
         if node.is_in_doubt() && !could_bootstrap {
-            self.reporter.log_awaited_voters(unreachable, node.is_bootstrapping());
+            self.reporter.log_awaited_nodes(awaited, node.is_bootstrapping());
         } else {
             self.reporter.log_unreachable(voters.len(), unreachable);
         }

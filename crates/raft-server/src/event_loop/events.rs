@@ -56,7 +56,7 @@ pub(super) struct Reporter {
     /// The unreachable voters last logged since the leader was lost.
     unreachable_voters: Vec<NodeId>,
     /// The same for a node in doubt. A redial can briefly switch between the two messages.
-    awaited_voters: Vec<NodeId>,
+    awaited_nodes: Vec<NodeId>,
     /// Rate-limits election log lines. A partitioned node starts several elections a second.
     campaigns: LogThrottle<(Term, &'static str)>,
 }
@@ -82,7 +82,7 @@ impl Reporter {
             logged_joining_voters: BTreeSet::new(),
             is_disputed: false,
             unreachable_voters: Vec::new(),
-            awaited_voters: Vec::new(),
+            awaited_nodes: Vec::new(),
             campaigns: LogThrottle::default(),
         }
     }
@@ -112,21 +112,21 @@ impl Reporter {
         view
     }
 
-    /// Logs that this node, which is in doubt, cannot reach these voters.
-    pub(super) fn log_awaited_voters(&mut self, unreachable: Vec<NodeId>, is_bootstrapping: bool) {
-        if !unreachable.is_empty() && unreachable != self.awaited_voters {
+    /// Logs that this node, which is in doubt, cannot reach these nodes.
+    pub(super) fn log_awaited_nodes(&mut self, unreachable: Vec<NodeId>, is_bootstrapping: bool) {
+        if !unreachable.is_empty() && unreachable != self.awaited_nodes {
             let peers = unreachable.iter().map(NodeId::to_string).collect::<Vec<_>>().join(", ");
             let reason = if is_bootstrapping {
                 "this node has no data, and a new cluster needs all its nodes. If the missing ones \
                  have no data either, `raft-client set-config --file FILE --bootstrap` starts \
                  without them"
             } else {
-                "this node may have lost state, so an election needs all voters, or a majority \
-                 without this node"
+                "this node may have lost state, so an election needs all voters and all nodes in \
+                 the cluster file, or a majority without this node"
             };
             tracing::info!(node = %self.me, "waiting for {peers}: {reason}");
         }
-        self.awaited_voters = unreachable;
+        self.awaited_nodes = unreachable;
     }
 
     /// Logs and counts a readmission, and logs the start and the end of a dispute.
@@ -242,7 +242,7 @@ impl Reporter {
                 self.count_leader(leader, term);
                 if leader.is_some() {
                     self.unreachable_voters.clear();
-                    self.awaited_voters.clear();
+                    self.awaited_nodes.clear();
                 }
             }
             Event::Campaigning { cause, term } => self.on_campaign(cause, term),

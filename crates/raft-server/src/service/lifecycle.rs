@@ -70,7 +70,7 @@ pub(super) async fn request_bootstrap(
     if is_joiner {
         return restart_as_only_member(node, &empty_nodes);
     }
-    let absent = absent_voters(id, &status.membership, &empty_nodes)?;
+    let absent = absent_nodes(id, &status.membership, &empty_nodes)?;
     let without = names(absent.iter().map(|id| id.0));
     tracing::warn!(node = %id, "bootstrapping the cluster without {without} at a client's request");
     context.handle.excuse(absent).await.ok_or_else(|| format!("{id} is shutting down"))
@@ -94,9 +94,9 @@ fn restart_as_only_member(node: &NodeInfo, empty_nodes: &BTreeSet<NodeId>) -> Re
     Ok(())
 }
 
-/// The initial voters that the first election need not wait for. The rest are a majority, and any
-/// two majorities overlap, so concurrent clients cannot cause a split brain.
-fn absent_voters(
+/// The initial members that the first election need not wait for: all learners, and a minority of
+/// the voters. Any two majorities overlap, so concurrent clients cannot cause a split brain.
+fn absent_nodes(
     id: NodeId,
     membership: &Membership,
     empty_nodes: &BTreeSet<NodeId>,
@@ -108,5 +108,5 @@ fn absent_voters(
     if 2 * empty_nodes.len() <= voters.len() {
         return Err(format!("{id} needs a majority of its {} voters to bootstrap", voters.len()));
     }
-    Ok(voters - empty_nodes)
+    Ok(&membership.members() - empty_nodes)
 }

@@ -1,6 +1,7 @@
 //! Starts and stops a node's threads and tasks, once its data directory is open.
 
 use std::any::Any;
+use std::collections::BTreeSet;
 use std::panic::AssertUnwindSafe;
 use std::sync::Arc;
 use std::time::Duration;
@@ -169,7 +170,7 @@ impl Running {
             .map_err(ServerError::Thread)?;
         let event_loop =
             EventLoop::new(replica, inbox, outputs, clock, counters, data_dir, stop_serving)
-                .with_majority_bootstrap(is_on_loopback(config))
+                .with_electorate(listed_nodes(options), is_on_loopback(config))
                 .with_history_warning(history_loss(options));
         Ok(Self {
             services,
@@ -367,6 +368,11 @@ pub(crate) fn panic_error(payload: &dyn Any) -> ServerError {
 pub(crate) fn panic_message(payload: &dyn Any) -> &str {
     let text = payload.downcast_ref::<String>().map(String::as_str);
     text.or(payload.downcast_ref::<&str>().copied()).unwrap_or("no message")
+}
+
+/// The nodes in the cluster file. `None` with etcd's flags, which list only the initial members.
+fn listed_nodes(options: &ServerBuilder) -> Option<BTreeSet<NodeId>> {
+    options.etcd_flags.is_none().then(|| options.config.nodes.iter().map(|node| node.id).collect())
 }
 
 /// Without a retention or etcd's flags, the size limit is the normal way to bound the history.

@@ -44,7 +44,7 @@ impl OriginKeeper {
 
     pub(crate) fn on_write(&self) {
         // If the queue is full, a renewal is already due.
-        let _ = self.writes.push(());
+        self.writes.push(()).unwrap_or_default();
     }
 
     /// Call this after the node has replaced `IDENTITY` itself.

@@ -28,10 +28,10 @@ impl Host {
         self.running().cancelled.insert(token);
     }
 
-    /// Lets the first election proceed without these voters.
-    pub(crate) fn excuse(&mut self, env: &mut Env, voters: BTreeSet<NodeId>) {
-        env.witness.ledger.excused.extend(&voters);
-        self.push_input(env, Input::Excuse(voters));
+    /// Lets the first election proceed without these nodes.
+    pub(crate) fn excuse(&mut self, env: &mut Env, nodes: BTreeSet<NodeId>) {
+        env.witness.ledger.excused.extend(&nodes);
+        self.push_input(env, Input::Excuse(nodes));
     }
 
     /// Starts a graceful shutdown.

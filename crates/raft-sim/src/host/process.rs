@@ -3,7 +3,9 @@
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 use bytes::Bytes;
-use raft_core::{Extension, Index, Instant, LogId, NodeId, Persist, RoleName, Term, Token};
+use raft_core::{
+    Extension, Index, Instant, LogId, Membership, NodeId, Persist, RoleName, Term, Token,
+};
 use raft_replica::disk::DirLock;
 use raft_replica::driver::{ClientRequest, Driver, Environment, Limits, Operation, Space};
 use raft_replica::{
@@ -29,6 +31,9 @@ pub(super) struct Process {
     pub(super) inbox: VecDeque<Input>,
     /// The requests whose senders have stopped waiting.
     pub(super) cancelled: BTreeSet<Token>,
+    /// The nodes that the first election does not wait for, and the consulted nodes.
+    excused: BTreeSet<NodeId>,
+    consulted: BTreeSet<NodeId>,
     /// The queued writes, and whether the writer is busy.
     pub(super) writes: Vec<Persist>,
     pub(super) writing: bool,
@@ -138,6 +143,8 @@ impl Process {
             _lock: lock,
             inbox: VecDeque::new(),
             cancelled: BTreeSet::new(),
+            excused: BTreeSet::new(),
+            consulted: BTreeSet::new(),
             writes: Vec::new(),
             writing: false,
             idle_periods: 0,
@@ -197,6 +204,24 @@ impl Process {
         }
     }
 
+    /// Makes a node without a leader consult the nodes in its cluster file, as the server does. The
+    /// operator keeps that file in line with the `committed` membership.
+    pub(super) fn update_consulted(&mut self, committed: &Membership) {
+        let node = self.replica().node();
+        if node.leader().is_some() {
+            return;
+        }
+        let consulted = if node.is_bootstrapping() {
+            &node.membership().learners - &self.excused
+        } else {
+            committed.members()
+        };
+        if consulted != self.consulted {
+            self.consulted.clone_from(&consulted);
+            self.driver.consult(consulted);
+        }
+    }
+
     /// Passes all pending inputs to the driver.
     pub(super) fn drain_inbox(&mut self, now: Instant, facts: &Facts, scenario: &Scenario) {
         self.driver.wake(now, facts);
@@ -210,7 +235,10 @@ impl Process {
                 Input::Partial(from) => self.driver.receive_partial(now, from),
                 Input::Extension(extension) => self.driver.receive_extension(now, extension),
                 Input::Repair(report) => self.driver.on_repair_report(now, report),
-                Input::Excuse(voters) => self.driver.excuse(voters),
+                Input::Excuse(nodes) => {
+                    self.excused.clone_from(&nodes);
+                    self.driver.excuse(nodes);
+                }
                 Input::Stop => self.driver.stop(now),
             }
         }

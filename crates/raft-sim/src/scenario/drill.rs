@@ -40,6 +40,8 @@ pub(crate) enum Drill {
     QuorumInDoubt,
     Readmission,
     RollingReplacement,
+    RestoredVoters,
+    RestoredFirstMember,
     Idle,
     DivergedMember,
     RevertedFirstMember,
@@ -84,6 +86,8 @@ impl Drill {
         Self::QuorumInDoubt,
         Self::Readmission,
         Self::RollingReplacement,
+        Self::RestoredVoters,
+        Self::RestoredFirstMember,
         Self::Idle,
         Self::DivergedMember,
         Self::RevertedFirstMember,
@@ -122,7 +126,7 @@ impl Drill {
             | Self::StaleCopy
             | Self::QuorumInDoubt
             | Self::DivergedMember => scenario.nodes = 3,
-            Self::RevertedFirstMember => {
+            Self::RevertedFirstMember | Self::RestoredFirstMember => {
                 scenario.nodes = 1;
                 scenario.spares = 2;
             }
@@ -132,6 +136,12 @@ impl Drill {
             Self::AbsentLearner => {
                 scenario.nodes = 4;
                 scenario.learners = 1;
+            }
+            Self::RestoredVoters => {
+                scenario.nodes = rng.pick(&[2, 4]);
+                scenario.learners = 1;
+                scenario.template.snapshot_entries = rng.pick(&[10, 10_000]);
+                scenario.template.core.trailing_entries = 0;
             }
             Self::Idle => scenario.template.check_interval = Duration::from_secs(2),
             Self::Isolation => scenario.driver_limits.parked_bytes = 4 << 10,

@@ -14,6 +14,7 @@ mod lost_state;
 mod memory;
 mod pauses;
 mod priorities;
+mod restores;
 mod storage_faults;
 
 use std::mem;
@@ -91,11 +92,13 @@ fn script(drill: Drill) -> (&'static str, Script) {
         Drill::CandidateInDoubt => ("a copy needs every vote", lost_state::candidate_in_doubt),
         Drill::Readmission => ("only a dead process is replaced", lost_state::readmission),
         Drill::RollingReplacement => ("ready nodes keep the quorum", lost_state::replacements),
+        Drill::RestoredVoters => ("restored voters yield to a learner", restores::voters),
+        Drill::RestoredFirstMember => ("a copy doubts its membership", restores::first_member),
         Drill::PriorityFailover => ("priorities delay no failover", priorities::failover),
         Drill::Handback => ("a handover fails no request", priorities::handback),
         Drill::CrashLoop => ("a crash loop attracts no leadership", priorities::crash_loop),
         Drill::NearestSuccessor => ("the nearest voter succeeds", priorities::nearest_successor),
-        Drill::AbsentLearner => ("a learner delays no voter", distance::absent_learner),
+        Drill::AbsentLearner => ("a new cluster waits for its learner", distance::absent_learner),
         Drill::Idle => ("an idle cluster stays idle", divergence::idle),
         Drill::DivergedMember => ("a diverged member halts", divergence::diverged_member),
         Drill::RevertedFirstMember => {

@@ -2,7 +2,7 @@
 //!
 //! Nodes that are waiting to join must all respond. One of them becomes the only member, and
 //! reconciliation adds the others. Initial members elect a leader by themselves once all of them
-//! are running, so they only need to be told which ones not to wait for. Nobody waits for learners.
+//! are running, so they only need to be told which ones not to wait for.
 
 use std::time::Duration;
 
@@ -62,12 +62,12 @@ impl Bootstrap {
         for node in listed.iter().filter_map(|node| view.response_from(node).ok()) {
             check_name(node, cluster)?;
         }
-        let mut nodes: Vec<&Member> =
-            listed.iter().filter(|node| node.role == MemberRole::Voter).collect();
+        let mut nodes: Vec<&Member> = listed.iter().collect();
         nodes.sort_by_key(|node| node.id);
         if view.responses().any(is_initial_member) {
             self.excuse_absent(client, view, &nodes).await
         } else {
+            nodes.retain(|node| node.role == MemberRole::Voter);
             self.found_on_first(client, cluster, &nodes).await
         }
     }
@@ -172,8 +172,8 @@ impl Bootstrap {
     }
 }
 
-/// The responding initial members, and the IDs of the other nodes. Fails with a reason to wait
-/// unless the former are a majority.
+/// The responding initial voters, and the IDs of the nodes that would delay an election. Fails with
+/// a reason to wait unless the former are a majority of the voters.
 fn attendance<'a>(
     view: &ClusterView,
     nodes: &[&'a Member],
@@ -185,6 +185,7 @@ fn attendance<'a>(
         let is_silent =
             matches!(view.nodes.get(&node.client), Some(Err(fault)) if !fault.kind.is_answer());
         let reason = match view.response_from(node) {
+            Ok(_) if node.role == MemberRole::Learner => continue,
             Ok(response) if is_initial_member(response) => {
                 present.push(node);
                 continue;
@@ -197,7 +198,8 @@ fn attendance<'a>(
         absent.push(node.id);
         reasons.push(reason);
     }
-    if present.len() <= absent.len() {
+    let voters = nodes.iter().filter(|node| node.role == MemberRole::Voter).count();
+    if 2 * present.len() <= voters {
         return Err(format!("bootstrapping requires a majority, but {}", reasons.join("; ")));
     }
     Ok((present, absent))
@@ -242,6 +244,17 @@ mod tests {
         assert_eq!(absent(&new_cluster("EEEDe")), Some(vec![4, 5]));
         assert_eq!(absent(&new_cluster("EDD")), None);
         assert_eq!(absent(&new_cluster("EEDD")), None);
+    }
+
+    #[test]
+    fn a_learner_is_excused_but_does_not_count() {
+        let learner =
+            Member::new(3, MemberRole::Learner, voter(3).peer, voter(3).client, String::new());
+        let nodes = [&voter(1), &voter(2), &learner];
+        for (view, expected) in [("EEE", Some(vec![])), ("EED", Some(vec![3])), ("EDE", None)] {
+            let absent = attendance(&new_cluster(view), &nodes).ok().map(|(_, absent)| absent);
+            assert_eq!(absent, expected, "{view}");
+        }
     }
 
     #[test]

@@ -40,13 +40,17 @@ pub(super) fn one_round_trip(cluster: &mut Cluster<'_>) -> Checked {
     cluster.ensure(delegated < index, "the leader delegates after all subscriptions have expired")
 }
 
-/// A new cluster's learner is absent. The voters elect a leader, and need one round trip as usual.
-/// The learner catches up once it starts.
+/// A new cluster's learner is absent. Once it is excused, the voters elect a leader, and need one
+/// round trip as usual. The learner catches up once it starts.
 pub(super) fn absent_learner(cluster: &mut Cluster<'_>) -> Checked {
     cluster.world.start_over(cluster.world.env.scenario.clone());
     let mut voters = cluster.world.env.scenario.ids();
     let learner = voters.pop().expect("the last node is the learner");
     cluster.host(learner).switch(false);
+    cluster.expect_no_leader(2 * SECOND)?;
+    for &id in &voters {
+        cluster.world.on_host(id, |host, env| host.excuse(env, [learner].into()));
+    }
     cluster.await_leader(2 * SECOND)?;
     cluster.commit(1)?;
 

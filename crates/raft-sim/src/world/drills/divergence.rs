@@ -96,15 +96,7 @@ pub(super) fn diverged_member(cluster: &mut Cluster<'_>) -> Checked {
 pub(super) fn reverted_first_member(cluster: &mut Cluster<'_>) -> Checked {
     let first = cluster.leader;
     cluster.world.on_host(first, Host::back_up);
-    let mut target = cluster.node(first).membership().clone();
-    for id in cluster.world.env.scenario.ids().into_iter().filter(|&id| id != first) {
-        cluster.host(id).switch(true);
-        cluster.start(id)?;
-        target.voters.insert(id);
-        target.records.insert(id, Member { contact: contact::of(id), ..Member::default() });
-    }
-    cluster.administer(Ask::Change(target, None, false))?;
-    cluster.sleep(SECOND)?;
+    cluster.add_spares()?;
 
     cluster.world.env.witness.disable_checks();
     cluster.world.on_host(first, |host, env| host.revert(env, Revert::InPlace));
@@ -128,6 +120,20 @@ impl Cluster<'_> {
         let token = self.send(self.leader, Write { kind, ..put(0) });
         self.expect_success(token, SECOND)?;
         Ok(self.node(self.leader).term())
+    }
+
+    /// Makes all other machines voters of a single-node cluster.
+    pub(super) fn add_spares(&mut self) -> Checked {
+        let first = self.leader;
+        let mut target = self.node(first).membership().clone();
+        for id in self.world.env.scenario.ids().into_iter().filter(|&id| id != first) {
+            self.host(id).switch(true);
+            self.start(id)?;
+            target.voters.insert(id);
+            target.records.insert(id, Member { contact: contact::of(id), ..Member::default() });
+        }
+        self.administer(Ask::Change(target, None, false))?;
+        self.sleep(SECOND)
     }
 
     fn administer(&mut self, ask: Ask) -> Checked {

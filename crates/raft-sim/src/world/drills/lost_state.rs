@@ -12,7 +12,7 @@ use crate::word::Span;
 use crate::world::World;
 
 /// Enough time for several elections.
-const ELECTIONS_US: u64 = 3 * SECOND;
+pub(super) const ELECTIONS_US: u64 = 3 * SECOND;
 
 /// A new cluster waits for its last node, unless that is excused. The node then joins as a voter.
 pub(super) fn bootstrap(cluster: &mut Cluster<'_>) -> Checked {
@@ -159,7 +159,7 @@ fn pre_vote(cluster: &Cluster<'_>, id: NodeId) -> Message {
 }
 
 impl Cluster<'_> {
-    fn expect_no_leader(&mut self, duration_us: u64) -> Checked {
+    pub(super) fn expect_no_leader(&mut self, duration_us: u64) -> Checked {
         let has_leader =
             self.world.run_until(self.now_us() + duration_us, |world| world.leader().is_some())?;
         self.ensure(!has_leader, "there is a leader")
