@@ -72,6 +72,14 @@
       find: self.replica.node().is_alive(id)
       replace: self.replica.node().membership().contains(id)
 
+- name: a node is promoted although its disk is too small
+  found_by:
+    - simulation
+  places:
+    - file: crates/raft-replica/src/driver/disk_sizes.rs
+      find: report.disk.size.quota() < self.replica.state_bytes()
+      replace: report.disk.size.quota() == 0
+
 - name: a leader fills the disks of its followers with overwrites
   found_by:
     - simulation

@@ -3,8 +3,9 @@
 //! Only the leader enforces the quota, and its snapshots also go to the others. Each follower
 //! therefore reports its disk space, and repeats that periodically, in case it was lost.
 //!
-//! The data must fit on the smallest disk, because nothing else could be deleted there. Other files
-//! count only if no quorum has more space: a minority that they fill must not block the cluster.
+//! The data must fit on the smallest disk of a live voter, because nothing else could be deleted
+//! there. Other files count only if no quorum has more space: a minority that they fill must not
+//! block the cluster.
 
 use std::collections::BTreeMap;
 
@@ -21,8 +22,8 @@ pub(super) struct DiskSizes {
     pub(super) cluster: DiskBudget,
     /// When to look for changes of the membership, and for failed followers.
     review_at: Instant,
-    /// This node's last report, with its term and its time.
-    reported: Option<(Report, Term, Instant)>,
+    /// This node's last report, the term in which a leader could accept it, and its time.
+    reported: Option<(Report, Option<Term>, Instant)>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -40,11 +41,18 @@ impl<S: StateMachine> Driver<S> {
         }
     }
 
-    /// This node's disk and, on a leader, those of the other voters.
+    /// Whether promoting a learner would lower the quota below the data.
+    pub(super) fn is_disk_too_small(&self, learner: NodeId) -> bool {
+        let report = self.disk_sizes.followers.get(&learner);
+        report.is_some_and(|report| report.disk.size.quota() < self.replica.state_bytes())
+    }
+
+    /// This node's disk and, on a leader, those of the other live voters.
     fn disks(&self) -> impl Iterator<Item = (NodeId, DiskShare)> + Clone {
         let node = self.replica.node();
         let followers = self.disk_sizes.followers.iter().map(|(&id, report)| (id, report.disk));
-        let voters = followers.filter(|&(id, _)| node.membership().is_voter(id));
+        let voters =
+            followers.filter(|&(id, _)| node.membership().is_voter(id) && self.is_live(id));
         voters.chain([(node.id(), self.memory_limits.disk)])
     }
 
@@ -55,7 +63,7 @@ impl<S: StateMachine> Driver<S> {
     /// The most space that a quorum of live voters has available, if enough have reported it.
     fn available_to_quorum(&self) -> Option<DiskBudget> {
         let node = self.replica.node();
-        let live = self.disks().filter(|&(id, _)| self.is_live(id));
+        let live = self.disks();
         let has = |id, space| live.clone().any(|(of, disk)| of == id && space <= disk.available);
         let spaces = live.clone().map(|(_, disk)| disk.available);
         spaces.filter(|&space| node.is_quorum(|id| has(id, space))).max()
@@ -97,13 +105,16 @@ impl<S: StateMachine> Driver<S> {
         let leader = node.leader().filter(|&id| id != node.id() && disk != DiskShare::UNLIMITED)?;
         let is_short = self.replica.is_short_of_space();
         let report = Report { disk, is_short };
-        let is_current = |(last, term, at): (Report, Term, Instant)| {
-            (last, term) == (report, node.term()) && now.since(at) < node.config().election_timeout
+        // A leader ignores a new disk until it is a member. It must then learn the size at once,
+        // before it promotes this node.
+        let term = node.is_own_member().then(|| node.term());
+        let is_current = |(last, last_term, at): (Report, Option<Term>, Instant)| {
+            (last, last_term) == (report, term) && now.since(at) < node.config().election_timeout
         };
         if self.disk_sizes.reported.is_some_and(is_current) {
             return None;
         }
-        self.disk_sizes.reported = Some((report, node.term(), now));
+        self.disk_sizes.reported = Some((report, term, now));
         let DiskShare { size: DiskBudget(size), available: DiskBudget(available) } = disk;
         Some(node.extension(leader, ExtensionBody::DiskSpace { size, available, is_short }))
     }

@@ -9,6 +9,7 @@
 //! * Only ordinary membership changes are used, so nothing happens without a quorum.
 //! * The new disk is empty, and has responded to heartbeats, which go to the member's own address.
 //! * The former process has been silent for longer than it would take to start a campaign.
+//! * A learner whose disk is too small for the data stays a learner, and delays nobody else.
 //! * While one learner is catching up in order to vote, no other member is readmitted.
 
 use std::collections::BTreeMap;
@@ -112,6 +113,7 @@ impl<S: StateMachine> Driver<S> {
         let is_replaced = |id: &NodeId| self.readmission.is_replaced(now, node, *id);
         let mut peers = node.peers();
         peers.retain(|peer| current.learners.contains(&peer.id) && wants_vote(peer.id));
+        peers.retain(|peer| !self.is_disk_too_small(peer.id));
 
         if let Some(peer) = peers.iter().find(|peer| peer.is_caught_up) {
             let mut target = current.clone();

@@ -310,7 +310,7 @@ impl<S: StateMachine> Replica<S> {
         ENTRY_OVERHEAD + copies * self.state.machine.item_overhead()
     }
 
-    pub(super) fn state_bytes(&self) -> u64 {
+    pub(crate) fn state_bytes(&self) -> u64 {
         let machine = &self.state.machine;
         machine.bytes() + machine.item_overhead() * machine.items_in_memory()
     }

@@ -51,6 +51,7 @@ pub(crate) enum Drill {
     SickFollower,
     SmallDisks,
     CrowdedMinority,
+    SmallReplacement,
     LostReserve,
     PriorityFailover,
     Handback,
@@ -97,6 +98,7 @@ impl Drill {
         Self::SickFollower,
         Self::SmallDisks,
         Self::CrowdedMinority,
+        Self::SmallReplacement,
         Self::LostReserve,
         Self::PriorityFailover,
         Self::Handback,
@@ -123,6 +125,7 @@ impl Drill {
             | Self::FailingFollowers
             | Self::FreedQuota
             | Self::CrowdedMinority
+            | Self::SmallReplacement
             | Self::StaleCopy
             | Self::QuorumInDoubt
             | Self::DivergedMember => scenario.nodes = 3,

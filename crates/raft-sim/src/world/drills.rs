@@ -72,6 +72,7 @@ fn script(drill: Drill) -> (&'static str, Script) {
         Drill::SickFollower => ("a sick node blocks no client", disk_space::sick_follower),
         Drill::SmallDisks => ("a full store can shrink", disk_space::small_disks),
         Drill::CrowdedMinority => ("a sick node blocks no client", disk_space::crowded_minority),
+        Drill::SmallReplacement => ("a repair keeps the quota", disk_space::small_replacement),
         Drill::LostReserve => ("a full store can shrink", disk_space::lost_reserve),
         Drill::FullMemory => ("writes wait for memory", memory::full_memory),
         Drill::Pacing => ("writes keep pace with a snapshot", memory::pacing),

@@ -106,6 +106,32 @@ pub(super) fn crowded_minority(cluster: &mut Cluster<'_>) -> Checked {
     cluster.expect_success(write, SECOND).map(drop)
 }
 
+/// A voter returns on an empty disk that is too small for the data. It stays a learner until that
+/// disk has grown. A small disk of a voter limits the quota only while that voter is up.
+pub(super) fn small_replacement(cluster: &mut Cluster<'_>) -> Checked {
+    let [small, _] = cluster.shuffled_followers();
+    let sizes = add_keys(cluster, SMALL_DISK.quota() + 2 * VALUE_BYTES as u64)?;
+    cluster.world.wipe_member(small);
+    cluster.host(small).set_disk_share(DiskShare::dedicated(SMALL_DISK));
+    cluster.start(small)?;
+    cluster.sleep(3 * SECOND)?;
+    let is_voter = cluster.node(cluster.leader).membership().is_voter(small);
+    cluster.ensure(!is_voter, &format!("{small} votes, although its disk is too small"))?;
+    let write = cluster.send(cluster.leader, put(sizes.end));
+    cluster.expect_success(write, SECOND)?;
+
+    cluster.host(small).set_disk_share(DiskShare::dedicated(LARGE_DISK));
+    cluster.await_recovery(3 * SECOND)?;
+    cluster.host(small).set_disk_share(DiskShare::dedicated(SMALL_DISK));
+    cluster.sleep(SECOND)?;
+    let write = cluster.send(cluster.leader, put(sizes.end + 1));
+    cluster.expect_rejection(write, SECOND, Refused::DiskFull)?;
+    cluster.kill(small);
+    cluster.sleep(SECOND)?;
+    let write = cluster.send(cluster.leader, put(sizes.end + 1));
+    cluster.expect_success(write, SECOND).map(drop)
+}
+
 /// Other files take so much of every disk, or of the followers', that no snapshot fits. The leader
 /// then accepts only deletions, and they make the cluster writable again.
 pub(super) fn lost_reserve(cluster: &mut Cluster<'_>) -> Checked {
