@@ -121,8 +121,8 @@ fn find_returning_node(config: &ClusterSpec, id: NodeId) -> Option<NodeConfig> {
 /// it.
 pub fn segment_bytes(config: &ClusterSpec, node: &NodeConfig) -> u64 {
     const SMALL: u64 = 1 << 20;
-    let disk = crate::memory::disk::NodeDisk::new(config, node).measure();
-    let configured = config.storage.segment_bytes.min(disk.size.segment_bytes_max());
+    let disk = crate::memory::disk::NodeDisk::new(config, node).wal_size();
+    let configured = config.storage.segment_bytes.min(disk.segment_bytes_max());
     if cfg!(debug_assertions) && std::env::var_os("RAFT_TEST_SMALL_SEGMENTS").is_some() {
         return configured.min(SMALL);
     }

@@ -8,6 +8,9 @@
 //! | three snapshots: the newest, the next, and one that is being sent | 3 × 1/6 |
 //! | the log since the newest snapshot | 1/4 |
 //! | unused parts of the oldest and the newest segment, and the spare | 3 × 1/16 |
+//!
+//! If the WAL is on another file system, its shares are those of that one. The rest of each stays
+//! unused, because two ZFS datasets or btrfs subvolumes may draw on the same space.
 
 /// The disk space that a node may use, in bytes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -20,6 +23,8 @@ pub struct DiskShare {
     pub size: DiskBudget,
     /// The space that other files leave: the node's own files, and the free space.
     pub available: DiskBudget,
+    /// Likewise for the WAL, which may be on another file system.
+    pub wal: DiskBudget,
 }
 
 const SEGMENT_BYTES_MIN: u64 = 64 << 10;
@@ -35,7 +40,12 @@ impl DiskShare {
 
     /// A file system without other files.
     pub const fn dedicated(size: DiskBudget) -> Self {
-        Self { size, available: size }
+        Self::crowded(size, size)
+    }
+
+    /// A file system that holds both the snapshots and the WAL.
+    pub const fn crowded(size: DiskBudget, available: DiskBudget) -> Self {
+        Self { size, available, wal: available }
     }
 }
 

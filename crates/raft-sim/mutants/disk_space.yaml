@@ -117,5 +117,5 @@
     - simulation
   places:
     - file: crates/raft-replica/src/replica/memory.rs
-      find: let on_disk = self.memory.disk.log_bytes_max();
+      find: let on_disk = self.memory.log_disk.log_bytes_max();
       replace: let on_disk = u64::MAX;

@@ -21,80 +21,123 @@ const HYSTERESIS_DIVISOR: u64 = 16;
 /// The unit of `st_blocks`.
 const BLOCK_BYTES: u64 = 512;
 
-/// The file system of a data directory, which need not exist yet.
+/// The subdirectories of a data directory. Either may be a mount point.
+const SNAPSHOTS: &str = "snapshots";
+const WAL: &str = "wal";
+
+/// The file systems of a data directory, which need not exist yet.
 #[derive(Clone, Debug, Default)]
 pub struct NodeDisk {
     data_dir: PathBuf,
-    /// The directories of the other nodes on this file system. All nodes get equal shares.
+    /// The directories of the other nodes on this machine. Those on the same file system all get
+    /// equal shares.
     others: Vec<PathBuf>,
+}
+
+/// The file system of one subdirectory. The sizes are totals for all nodes that share it.
+struct Space {
+    nodes: u64,
+    size: u64,
+    free: u64,
+    /// The space that the nodes' files in this subdirectory take.
+    used: u64,
 }
 
 /// Smooths the measurements of a disk, so that the quota and its alarm do not flap.
 #[derive(Clone, Copy, Debug)]
 pub struct SmoothedShare {
     share: DiskShare,
-    last_available: DiskBudget,
+    last: DiskShare,
 }
 
 impl NodeDisk {
     pub fn new(config: &ClusterSpec, node: &NodeConfig) -> Self {
         // With etcd's flags, the other members' directories are unknown, and default to this one.
-        let shares_disk =
-            |dir: &PathBuf| *dir != node.data_dir && device(dir) == device(&node.data_dir);
         let dirs = neighbours(config, node).map(|other| other.data_dir.clone());
-        Self { data_dir: node.data_dir.clone(), others: dirs.filter(shares_disk).collect() }
+        let others = dirs.filter(|dir| *dir != node.data_dir).collect();
+        Self { data_dir: node.data_dir.clone(), others }
     }
 
-    /// The node's share of the file system.
+    /// The node's share of its file systems.
     pub fn measure(&self) -> DiskShare {
-        // Some virtual file systems report no size.
-        let Some(space) = statvfs(existing(&self.data_dir)).ok().filter(|it| it.f_blocks != 0)
-        else {
-            return DiskShare::UNLIMITED;
-        };
-        let bytes = |blocks: u64| blocks.saturating_mul(space.f_frsize);
-        let share = |bytes| DiskBudget(bytes / (self.others.len() as u64 + 1));
-        let reserved_for_root = space.f_bfree.saturating_sub(space.f_bavail);
-        let size = share(bytes(space.f_blocks.saturating_sub(reserved_for_root)));
-        let free = bytes(space.f_bavail);
-        let available = DiskBudget::available(free, self.usage("snapshots"), self.usage("wal"));
-        DiskShare { size, available: share(available.0).max(AVAILABLE_MIN).min(size) }
+        let snapshots = self.space(SNAPSHOTS);
+        let wal = self.space(WAL);
+        if device(&self.data_dir.join(WAL)) != device(&self.data_dir.join(SNAPSHOTS)) {
+            let [snapshots, wal] =
+                [snapshots, wal].map(|space| space.map_or_default(Space::separate));
+            return DiskShare { wal: wal.available, ..snapshots };
+        }
+        let Some((snapshots, wal)) = snapshots.zip(wal) else { return DiskShare::UNLIMITED };
+        let available = DiskBudget::available(snapshots.free, snapshots.used, wal.used);
+        snapshots.share(available.0)
     }
 
-    /// The space that this subdirectory of each node takes on this file system, apart from the
-    /// files that were set aside.
-    fn usage(&self, subdirectory: &str) -> u64 {
-        let device = device(&self.data_dir);
-        let dirs = self.others.iter().chain([&self.data_dir]);
-        let paths = dirs.map(|dir| dir.join(subdirectory)).flat_map(|dir| {
-            let names = list_current(&RealDisk, &dir).unwrap_or_default();
-            names.into_iter().map(move |name| dir.join(name))
-        });
-        let files = paths.filter_map(|path| fs::metadata(path).ok());
-        let here = files.filter(|file| Some(file.dev()) == device);
-        here.map(|file| file.blocks() * BLOCK_BYTES).sum()
+    /// The budget for the WAL if there are no other files.
+    pub(crate) fn wal_size(&self) -> DiskBudget {
+        self.space(WAL).map_or_default(Space::separate).size
+    }
+
+    /// `None` for a virtual file system that reports no size.
+    fn space(&self, subdirectory: &str) -> Option<Space> {
+        let own = self.data_dir.join(subdirectory);
+        let space = statvfs(existing(&own)).ok().filter(|it| it.f_blocks != 0)?;
+        let bytes = |blocks: u64| blocks.saturating_mul(space.f_frsize);
+        let reserved_for_root = space.f_bfree.saturating_sub(space.f_bavail);
+        let others = self.others.iter().map(|dir| dir.join(subdirectory));
+        let mut dirs: Vec<_> = others.filter(|dir| device(dir) == device(&own)).collect();
+        dirs.push(own);
+        Some(Space {
+            nodes: dirs.len() as u64,
+            size: bytes(space.f_blocks.saturating_sub(reserved_for_root)),
+            free: bytes(space.f_bavail),
+            used: dirs.iter().map(|dir| usage(dir)).sum(),
+        })
+    }
+}
+
+impl Space {
+    /// One node's share, if all of them have this much space available.
+    fn share(&self, available: u64) -> DiskShare {
+        let size = DiskBudget(self.size / self.nodes);
+        DiskShare::crowded(size, DiskBudget(available / self.nodes).max(AVAILABLE_MIN).min(size))
+    }
+
+    /// The share of a file system that holds only the snapshots, or only the WAL.
+    fn separate(self) -> DiskShare {
+        self.share(self.free.saturating_add(self.used))
     }
 }
 
 impl SmoothedShare {
     pub fn new(share: DiskShare) -> Self {
-        Self { share, last_available: share.available }
+        Self { share, last: share }
     }
 
     /// Adds a measurement, and returns the share to use.
     pub fn update(&mut self, measured: DiskShare) -> DiskShare {
+        let last = std::mem::replace(&mut self.last, measured);
         // A file that is being removed counts neither as the node's nor as free, so a decrease
         // needs two measurements.
-        let available = measured.available.max(self.last_available);
-        self.last_available = measured.available;
-        let current = self.share.available.0;
-        if current / HYSTERESIS_DIVISOR < current.abs_diff(available.0) {
-            self.share.available = available;
-        }
+        follow(&mut self.share.available, measured.available.max(last.available));
+        follow(&mut self.share.wal, measured.wal.max(last.wal));
         // ZFS reports a smaller size as other data fills its pool.
         self.share.size = self.share.size.max(measured.size);
         self.share
     }
+}
+
+/// Adopts a measurement, unless the change is small.
+fn follow(current: &mut DiskBudget, measured: DiskBudget) {
+    if current.0 / HYSTERESIS_DIVISOR < current.0.abs_diff(measured.0) {
+        *current = measured;
+    }
+}
+
+/// The space that the files in a directory take, apart from those that were set aside.
+fn usage(dir: &Path) -> u64 {
+    let names = list_current(&RealDisk, dir).unwrap_or_default();
+    let files = names.iter().filter_map(|name| fs::metadata(dir.join(name)).ok());
+    files.map(|file| file.blocks() * BLOCK_BYTES).sum()
 }
 
 fn device(dir: &Path) -> Option<u64> {
@@ -110,7 +153,7 @@ mod tests {
     use super::*;
 
     fn share(size: u64, available: u64) -> DiskShare {
-        DiskShare { size: DiskBudget(size), available: DiskBudget(available) }
+        DiskShare::crowded(DiskBudget(size), DiskBudget(available))
     }
 
     #[test]
@@ -132,13 +175,12 @@ mod tests {
     #[test]
     fn files_that_were_set_aside_are_other_files() {
         let dir = tempfile::tempdir().unwrap();
-        let disk = NodeDisk { data_dir: dir.path().to_owned(), others: Vec::new() };
         fs::create_dir(dir.path().join("wal")).unwrap();
         let add = |name| {
             let path = dir.path().join("wal").join(name);
             fs::write(&path, vec![1; 100_000]).unwrap();
             fs::File::open(path).unwrap().sync_all().unwrap();
-            disk.usage("wal")
+            usage(&dir.path().join("wal"))
         };
         assert_eq!(add("1.log.set-aside-1"), 0);
         assert_ne!(add("1.log"), 0);

@@ -86,8 +86,9 @@ impl<S: StateMachine> Driver<S> {
         self.disk_sizes.cluster = cluster;
         self.replica.set_quota(limits.quota.min(cluster.quota()));
         self.replica.set_quorum_short_of_space(self.is_quorum_short());
-        self.replica.set_disk_budget(own);
-        self.pacer.set_budget(limits.replica.min(own.log_bytes_max()));
+        let log = own.min(limits.disk.wal);
+        self.replica.set_disk_budget(own, log);
+        self.pacer.set_budget(limits.replica.min(log.log_bytes_max()));
     }
 
     /// Follows changes of leadership and membership. On a follower, returns its report if that is
@@ -115,7 +116,7 @@ impl<S: StateMachine> Driver<S> {
             return None;
         }
         self.disk_sizes.reported = Some((report, term, now));
-        let DiskShare { size: DiskBudget(size), available: DiskBudget(available) } = disk;
+        let DiskShare { size: DiskBudget(size), available: DiskBudget(available), .. } = disk;
         Some(node.extension(leader, ExtensionBody::DiskSpace { size, available, is_short }))
     }
 }

@@ -63,7 +63,7 @@ impl<S: StateMachine> Driver<S> {
         match extension.body {
             ExtensionBody::Subscribe => self.on_subscribe(now, &extension),
             ExtensionBody::DiskSpace { size, available, is_short } => {
-                let disk = DiskShare { size: DiskBudget(size), available: DiskBudget(available) };
+                let disk = DiskShare::crowded(DiskBudget(size), DiskBudget(available));
                 self.on_disk_space(&extension, Report { disk, is_short });
             }
             _ => self.replica.receive_extension(extension),

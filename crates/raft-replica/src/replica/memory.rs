@@ -75,6 +75,7 @@ pub enum PressureLevel {
 pub(super) struct Memory<S> {
     budget: u64,
     disk: DiskBudget,
+    log_disk: DiskBudget,
     /// The limits of the history in memory and in snapshots.
     history: u64,
     history_saved: u64,
@@ -179,6 +180,7 @@ impl<S> Default for Memory<S> {
         Self {
             budget: u64::MAX,
             disk: DiskBudget::UNLIMITED,
+            log_disk: DiskBudget::UNLIMITED,
             history: HISTORY_DEFAULT,
             history_saved: u64::MAX,
             unread_from: i64::MAX,
@@ -197,8 +199,9 @@ impl<S: StateMachine> Replica<S> {
         self.memory.budget = bytes;
     }
 
-    /// Limits the log and the saved history to this disk space.
-    pub(crate) fn set_disk_budget(&mut self, disk: DiskBudget) {
+    /// Limits the saved history to `disk`, and the log to `log_disk`.
+    pub(crate) fn set_disk_budget(&mut self, disk: DiskBudget, log_disk: DiskBudget) {
+        self.memory.log_disk = log_disk;
         if std::mem::replace(&mut self.memory.disk, disk) < disk {
             self.failed_snapshots.clear_backoff();
         }
@@ -404,7 +407,7 @@ impl<S: StateMachine> Replica<S> {
     /// The limit for the log, which must fit both in memory and on the disk.
     fn log_budget(&self) -> u64 {
         let in_memory = self.log_memory_budget();
-        let on_disk = self.memory.disk.log_bytes_max();
+        let on_disk = self.memory.log_disk.log_bytes_max();
         if in_memory <= on_disk / (WAL_ENTRY_OVERHEAD / ENTRY_OVERHEAD) {
             return in_memory;
         }
@@ -414,7 +417,8 @@ impl<S: StateMachine> Replica<S> {
     /// Whether the log has nearly used up its share of the disk, and no snapshot can compact it.
     pub(super) fn is_log_out_of_space(&self) -> bool {
         self.failed_snapshots.any()
-            && self.memory.disk.log_bytes_max() / 4 * 3 <= self.log_size().with(WAL_ENTRY_OVERHEAD)
+            && self.memory.log_disk.log_bytes_max() / 4 * 3
+                <= self.log_size().with(WAL_ENTRY_OVERHEAD)
     }
 
     /// The memory for the log, and for the old data that a snapshot needs. A state that is being

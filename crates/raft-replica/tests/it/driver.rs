@@ -274,7 +274,7 @@ fn the_saved_history_fits_on_the_disk() {
         assert_matches!(node.commit(put_value(vec![0; 1 << 20])), Ok(Outcome::Applied { .. }));
     }
     let mut saved_with = |available| {
-        let disk = DiskShare { size: DiskBudget::UNLIMITED, available: DiskBudget(available) };
+        let disk = DiskShare::crowded(DiskBudget::UNLIMITED, DiskBudget(available));
         node.driver.set_memory_limits(MemoryLimits { disk, ..MemoryLimits::UNLIMITED });
         node.run();
         node.driver.replica().machine().history().saved

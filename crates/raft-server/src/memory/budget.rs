@@ -47,6 +47,7 @@ pub(crate) struct MemoryBudget {
     /// The disk budgets, or 0 if there are none.
     disk_size: AtomicU64,
     disk_available: AtomicU64,
+    disk_for_wal: AtomicU64,
     /// Likewise, [`MemoryReport::disk`].
     cluster_disk: AtomicU64,
     pub(crate) gauge: MemoryGauge,
@@ -147,6 +148,7 @@ impl MemoryBudget {
         set(&self.quota, allowance.quota);
         set(&self.disk_size, allowance.disk.size.0);
         set(&self.disk_available, allowance.disk.available.0);
+        set(&self.disk_for_wal, allowance.disk.wal.0);
     }
 
     /// This node's disk space.
@@ -154,6 +156,7 @@ impl MemoryBudget {
         DiskShare {
             size: disk_budget(&self.disk_size),
             available: disk_budget(&self.disk_available),
+            wal: disk_budget(&self.disk_for_wal),
         }
     }
 

@@ -375,10 +375,10 @@ impl HealthService {
         let deadline = Instant::now() + REPORT_TIMEOUT;
         let (instruments, health) = self.report(deadline).await?;
         let disk = &self.host.disk;
-        let disk = disk.size(&instruments.context.node.data_dir, deadline);
+        let disks = disk.sizes(&instruments.context.node.data_dir, deadline);
         let management = Management { context: instruments.context.clone() };
-        let (disk, diagnostics) = tokio::join!(disk, management.diagnostics(&health));
-        let text = instruments.metrics(&health, &diagnostics, &self.host, disk);
+        let (disks, diagnostics) = tokio::join!(disks, management.diagnostics(&health));
+        let text = instruments.metrics(&health, &diagnostics, &self.host, &disks);
         Ok((StatusCode::OK, METRICS, text))
     }
 

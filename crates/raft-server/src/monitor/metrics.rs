@@ -60,7 +60,7 @@ impl Instruments {
         health: &NodeHealth,
         diagnostics: &Diagnostics,
         host: &HostStats,
-        disk: DiskSize,
+        disks: &[DiskSize],
     ) -> String {
         let mut text = MetricsText::default();
         self.write_identity(&mut text);
@@ -70,7 +70,7 @@ impl Instruments {
         self.write_log(&mut text, health);
         self.write_peers(&mut text, health);
         self.write_state(&mut text, health);
-        self.write_disk(&mut text, disk);
+        self.write_disk(&mut text, disks);
         self.write_connections(&mut text);
         if let Some(etcd) = &self.etcd {
             self.write_etcd(&mut text, health, etcd);
@@ -252,16 +252,17 @@ impl Instruments {
         text.gauge("raft_watchers", "The number of watchers on the node.", watchers);
     }
 
-    fn write_disk(&self, text: &mut MetricsText, disk: DiskSize) {
-        text.gauge(
+    fn write_disk(&self, text: &mut MetricsText, disks: &[DiskSize]) {
+        let labels = |disk: &DiskSize| disk.mount.map_or_default(|name| Labels::new("mount", name));
+        text.gauges(
             "raft_disk_free_bytes",
-            "Free space on the data directory's file system.",
-            disk.free,
+            "Free space on each file system of the data directory.",
+            disks.iter().map(|disk| (labels(disk), disk.free)),
         );
-        text.gauge(
+        text.gauges(
             "raft_disk_size_bytes",
-            "The size of the data directory's file system.",
-            disk.total,
+            "The size of each file system of the data directory.",
+            disks.iter().map(|disk| (labels(disk), disk.total)),
         );
         text.gauge(
             "raft_disk_short",

@@ -85,7 +85,7 @@ impl<S: StateMachine> DiskThreads<S> {
         let to_renew = Arc::clone(&origin);
         let to_prepare = Arc::clone(&preparations);
         spawn("log", tracker, move || {
-            writer.run(|| budget.disk().available);
+            writer.run(|| budget.disk().wal);
             origin.close();
             preparations.close();
             drop(lock_sender.send(lock));

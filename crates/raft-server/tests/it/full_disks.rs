@@ -21,6 +21,7 @@ use tonic_health::pb::health_check_response::ServingStatus;
 use tonic_health::pb::health_client::HealthClient;
 
 use crate::disk_faults::SmallDisk;
+use crate::scrape::Scrape;
 
 /// Starts a cluster in which each node has a disk of 32 MiB, or skips the test.
 fn start(nodes: usize) -> Option<(Cluster, Vec<SmallDisk>)> {
@@ -143,6 +144,24 @@ async fn a_store_stops_growing_in_the_space_that_other_files_leave() {
     let has_noticed = async || cluster.memory(1).await.quota_bytes == 5 << 20;
     until("the node to notice the whole file", has_noticed).await;
     grow_and_shrink(&cluster).await;
+}
+
+#[tokio::test]
+async fn a_wal_on_its_own_disk_limits_the_log_but_not_the_quota() {
+    let mut cluster = Cluster::new(1);
+    let Some(_disk) = SmallDisk::mount(&cluster.data_dir(1).join("wal"), "size=32m") else {
+        return;
+    };
+    cluster.start_all();
+    cluster.put("first", b"value").await;
+    let channel = dial(&cluster, 1).await;
+    for _ in 0..400 {
+        put(channel.clone(), "key".to_owned()).await.unwrap();
+    }
+    assert_eq!(cluster.status(1).await.disk_space(), DiskSpace::Enough);
+    assert!(cluster.memory(1).await.quota_bytes > 32 << 20);
+    let size = Scrape::of(&cluster, 1).await.value("raft_disk_size_bytes", &[("mount", "wal")]);
+    assert!((size - f64::from(32 << 20)).abs() < 1.0, "{size}");
 }
 
 /// Fills a sole node that has 32 MiB of space, and makes it writable again.

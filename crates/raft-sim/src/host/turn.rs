@@ -71,7 +71,7 @@ impl Host {
         let has_late_reads = self.paused_as_leader_in.take().is_some() && process.has_reads();
         env.witness.sometimes.add(Mark::ReadsAfterPause, u64::from(has_late_reads));
         process.driver.set_memory_limits(memory::limits(env, self.quota_max, self.disk_share));
-        process.wal.limit_segments(self.disk_share.available);
+        process.wal.limit_segments(self.disk_share.wal);
         if env.scenario.has_memory_peaks {
             process.memory.draw_peak(env);
         }

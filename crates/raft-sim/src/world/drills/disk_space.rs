@@ -52,7 +52,7 @@ pub(super) fn small_disks(cluster: &mut Cluster<'_>) -> Checked {
     let size = cluster.rng.pick(&[SMALL_DISK, LARGE_DISK]);
     let large_disk = spared_leader(cluster);
     for host in cluster.world.hosts.values_mut().filter(|host| Some(host.at) != large_disk) {
-        host.set_disk_share(DiskShare { size, available: SMALL_DISK });
+        host.set_disk_share(DiskShare::crowded(size, SMALL_DISK));
         // The first segment and its spare exist already.
         host.disk().limit(Some(SMALL_DISK.0 - 2 * SMALL_DISK.segment_bytes_max()));
     }
@@ -91,7 +91,7 @@ pub(super) fn crowded_minority(cluster: &mut Cluster<'_>) -> Checked {
     let crowded = cluster.rng.pick(&[cluster.leader, follower]);
     for host in cluster.world.hosts.values_mut() {
         let available = if host.at == crowded { SMALL_DISK } else { LARGE_DISK };
-        host.set_disk_share(DiskShare { size: LARGE_DISK, available });
+        host.set_disk_share(DiskShare::crowded(LARGE_DISK, available));
     }
     cluster.sleep(100 * MS)?;
     let sizes = add_keys(cluster, SMALL_DISK.quota() + VALUE_BYTES as u64)?;
@@ -141,7 +141,7 @@ pub(super) fn lost_reserve(cluster: &mut Cluster<'_>) -> Checked {
     let spared = spared_leader(cluster);
     for host in cluster.world.hosts.values_mut().filter(|host| Some(host.at) != spared) {
         let available = DiskBudget(STATE_BYTES + 2 * SMALL_DISK.segment_bytes_max() + free);
-        host.set_disk_share(DiskShare { size: LARGE_DISK, available });
+        host.set_disk_share(DiskShare::crowded(LARGE_DISK, available));
         host.disk().limit(Some(free));
     }
     cluster.sleep(2 * SECOND)?;
