@@ -1695,7 +1695,11 @@ pub struct UpgradeResponse {
     pub rules_before: u32,
 }
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
-pub struct GetMemoryRequest {}
+pub struct GetMemoryRequest {
+    /// Also set disk_id and disk_reserve_bytes. The response then waits for the disk.
+    #[prost(bool, tag = "1")]
+    pub measure_disk: bool,
+}
 /// All sizes are in bytes.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct GetMemoryResponse {
@@ -1729,6 +1733,12 @@ pub struct GetMemoryResponse {
     /// grows in memory and on disk.
     #[prost(bool, tag = "9")]
     pub snapshot_needs_space: bool,
+    /// Identifies the machine and the file system of the node's snapshots. 0: not known.
+    #[prost(fixed64, tag = "10")]
+    pub disk_id: u64,
+    /// The free space that the node needs there to keep its quota above its state.
+    #[prost(uint64, tag = "11")]
+    pub disk_reserve_bytes: u64,
 }
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct GetDigestRequest {}

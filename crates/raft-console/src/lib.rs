@@ -5,6 +5,7 @@
 #[cfg(feature = "command-line")]
 pub mod command_line;
 pub mod exit;
+pub mod file_system;
 #[cfg(feature = "files")]
 pub mod files;
 #[cfg(feature = "fold")]

@@ -59,6 +59,13 @@ impl DiskBudget {
         Self(for_snapshots.saturating_add(wal.min(for_snapshots / 9 * 7)))
     }
 
+    /// The free space with which a node whose files have these sizes has a quota for a slightly
+    /// larger state.
+    pub fn reserve(state: u64, snapshots: u64, wal: u64) -> u64 {
+        let needed = 6 * (state + state / 16 + (1 << 20));
+        needed.saturating_sub(snapshots + wal.min(needed / 16 * 7))
+    }
+
     /// The limit for the state and its saved history together.
     pub(crate) const fn snapshot_bytes_max(self) -> u64 {
         self.0 / 6
@@ -84,6 +91,17 @@ impl DiskBudget {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn the_reserve_keeps_the_quota_above_the_state() {
+        const MIB: u64 = 1 << 20;
+        for state in [0, 15 * MIB, 1024 * MIB] {
+            for (snapshots, wal) in [(0, 0), (state, MIB), (state, 100 * state)] {
+                let free = DiskBudget::reserve(state, snapshots, wal);
+                assert!(state <= DiskBudget::available(free, snapshots, wal).quota());
+            }
+        }
+    }
 
     #[test]
     fn a_wal_counts_only_up_to_its_share() {

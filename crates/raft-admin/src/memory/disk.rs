@@ -5,6 +5,7 @@ use std::os::unix::fs::MetadataExt as _;
 use std::path::{Path, PathBuf};
 
 use raft_config::{ClusterSpec, NodeConfig};
+use raft_console::file_system;
 use raft_replica::disk::list_current;
 use raft_replica::{DiskBudget, DiskShare, RealDisk};
 use rustix::fs::statvfs;
@@ -62,7 +63,7 @@ impl NodeDisk {
     pub fn measure(&self) -> DiskShare {
         let snapshots = self.space(SNAPSHOTS);
         let wal = self.space(WAL);
-        if device(&self.data_dir.join(WAL)) != device(&self.data_dir.join(SNAPSHOTS)) {
+        if self.has_separate_wal() {
             let [snapshots, wal] =
                 [snapshots, wal].map(|space| space.map_or_default(Space::separate));
             return DiskShare { wal: wal.available, ..snapshots };
@@ -70,6 +71,21 @@ impl NodeDisk {
         let Some((snapshots, wal)) = snapshots.zip(wal) else { return DiskShare::UNLIMITED };
         let available = DiskBudget::available(snapshots.free, snapshots.used, wal.used);
         snapshots.share(available.0)
+    }
+
+    /// The [ID](file_system::id) of the snapshots' file system, or 0.
+    pub fn id(&self) -> u64 {
+        file_system::id(&self.data_dir.join(SNAPSHOTS)).map_or(0, u64::from)
+    }
+
+    /// The free space that the node needs there to keep its quota above a state of this size.
+    pub fn reserve(&self, state: u64) -> u64 {
+        let wal = if self.has_separate_wal() { 0 } else { usage(&self.data_dir.join(WAL)) };
+        DiskBudget::reserve(state, usage(&self.data_dir.join(SNAPSHOTS)), wal)
+    }
+
+    fn has_separate_wal(&self) -> bool {
+        device(&self.data_dir.join(WAL)) != device(&self.data_dir.join(SNAPSHOTS))
     }
 
     /// The budget for the WAL if there are no other files.

@@ -2,6 +2,7 @@
 
 mod folder;
 mod pipe;
+mod room;
 mod unfinished;
 
 use std::io;
@@ -15,6 +16,7 @@ use serde_json::json;
 use tokio::time::timeout;
 
 use self::pipe::BackupPipe;
+use self::room::SharedDisk;
 use self::unfinished::UnfinishedFile;
 use super::format::{Format, line};
 use super::{CommandOutput, Context, Failure, print_stderr};
@@ -25,6 +27,9 @@ load off the leader. The file contains all cluster data, and only its owner can 
 
 If no node reaches a quorum within 30 s, or half of --timeout, the command saves the most recent state that a node has. \
 It then warns that the backup may lack the latest writes, and --keep deletes nothing.
+
+On a node's own disk, a backup leaves the space that the node needs. With --keep, it deletes older backups to make room, \
+but never the newest. If that is not enough, the command fails.
 
 `raft-server inspect FILE` verifies a backup, and `raft-server restore FILE` creates a new cluster from it.
 
@@ -188,6 +193,10 @@ impl Backup {
     }
 
     async fn write_file(&self, context: &Context, is_dir: bool) -> Result<BackupReport, Failure> {
+        let parent = self.path.parent().filter(|parent| !parent.as_os_str().is_empty());
+        let dir = if is_dir { &self.path } else { parent.unwrap_or(Path::new(".")) };
+        let mut shared_disk = SharedDisk::find(&context.client, dir).await;
+        let mut deleted = Vec::new();
         let mut transfers = 0;
         loop {
             transfers += 1;
@@ -198,6 +207,11 @@ impl Backup {
             // Clusters with the same name may share a directory, so file names include the first
             // half of the random cluster ID.
             let cluster = format!("{}-{:08x}", stream.cluster(), stream.cluster_id() >> 32);
+            let keep = self.keep.filter(|_| !is_stale);
+            if let Some(disk) = &mut shared_disk {
+                let expendable = keep.and_then(|_| folder::superseded(dir, &cluster).ok());
+                deleted.extend(disk.make_room(bytes, expendable.unwrap_or_default())?);
+            }
             let target = if is_dir {
                 self.path.join(folder::unfinished_name(&cluster))
             } else {
@@ -215,11 +229,10 @@ impl Backup {
                 file.publish(&self.path).map(|()| self.path.clone())
             };
             let path = path.map_err(|error| write_failure(&self.path, &error))?;
-            let deleted = match self.keep.filter(|_| !is_stale) {
-                Some(keep) => folder::delete_old(&path, &cluster, keep)
-                    .map_err(|error| deletion_failure(&path, &error))?,
-                None => Vec::new(),
-            };
+            if let Some(keep) = keep {
+                let old = folder::delete_old(&path, &cluster, keep);
+                deleted.extend(old.map_err(|error| deletion_failure(&path, &error))?);
+            }
             return Ok(BackupReport {
                 path,
                 node,

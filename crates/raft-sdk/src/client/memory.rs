@@ -40,17 +40,36 @@ impl Client {
     ///
     /// This method is cancel safe: it changes nothing in the cluster.
     pub async fn memory(&self, addr: &str) -> Result<NodeMemory, Fault> {
+        let response = self.get_memory(addr, pb::GetMemoryRequest::default()).await?;
+        let history = response.metadata().get(raft_api::status_warnings::HISTORY_BYTES);
+        let history = history.and_then(|value| value.to_str().ok()?.parse().ok()).unwrap_or(0);
+        Ok(NodeMemory { history, ..response.into_inner().into() })
+    }
+
+    /// The free space that the node at this address needs on the file system with this ID, to keep
+    /// its quota above its state. `None` if its snapshots are elsewhere.
+    ///
+    /// # Cancel safety
+    ///
+    /// This method is cancel safe: it changes nothing in the cluster.
+    pub async fn disk_reserve(&self, addr: &str, disk_id: u64) -> Result<Option<u64>, Fault> {
+        let request = pb::GetMemoryRequest { measure_disk: true };
+        let response = self.get_memory(addr, request).await?.into_inner();
+        Ok((response.disk_id == disk_id).then_some(response.disk_reserve_bytes))
+    }
+
+    async fn get_memory(
+        &self,
+        addr: &str,
+        request: pb::GetMemoryRequest,
+    ) -> Result<tonic::Response<pb::GetMemoryResponse>, Fault> {
         let link = self.shared.directory.link(addr);
-        let request = async {
+        let call = async {
             let connection = link.any_connection().await?;
             let mut cluster = ClusterRpcClient::new((*connection.channel).clone());
-            let response = cluster.get_memory(pb::GetMemoryRequest {}).await;
-            let response = response.map_err(|status| link.fault(&status))?;
-            let history = response.metadata().get(raft_api::status_warnings::HISTORY_BYTES);
-            let history = history.and_then(|value| value.to_str().ok()?.parse().ok()).unwrap_or(0);
-            Ok(NodeMemory { history, ..response.into_inner().into() })
+            cluster.get_memory(request).await.map_err(|status| link.fault(&status))
         };
-        link.with_idle_timeout(self.shared.options.attempt_timeout, request).await
+        link.with_idle_timeout(self.shared.options.attempt_timeout, call).await
     }
 }
 

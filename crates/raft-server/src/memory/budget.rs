@@ -11,7 +11,7 @@ use std::time::Duration;
 
 use raft_admin::memory::allowance::{LimitPolicy, ResolvedLimits};
 use raft_admin::memory::available::SystemMemory;
-use raft_admin::memory::disk::SmoothedShare;
+use raft_admin::memory::disk::{NodeDisk, SmoothedShare};
 use raft_config::{ClusterSpec, NodeConfig};
 use raft_console::units::ByteSize;
 use raft_core::NodeId;
@@ -112,7 +112,7 @@ impl MemoryBudget {
         loop {
             sleep(LIMIT_POLL_INTERVAL).await;
             // These reads block while the kernel is modifying any cgroup.
-            let disk = self.rule.disk.clone();
+            let disk = self.node_disk();
             let measure = move || (SystemMemory::read(), disk.measure());
             if let Ok((Ok(available), disk)) = spawn_blocking(measure).await {
                 self.update_available(node, available, share.update(disk));
@@ -149,6 +149,10 @@ impl MemoryBudget {
         set(&self.disk_size, allowance.disk.size.0);
         set(&self.disk_available, allowance.disk.available.0);
         set(&self.disk_for_wal, allowance.disk.wal.0);
+    }
+
+    pub(crate) fn node_disk(&self) -> NodeDisk {
+        self.rule.disk.clone()
     }
 
     /// This node's disk space.

@@ -6,6 +6,7 @@ use raft_api::pb::cluster_rpc_server::ClusterRpc;
 use raft_core::Index;
 use raft_etcd::Backend;
 use raft_replica::Outcome;
+use tokio::task::spawn_blocking;
 use tonic::codegen::BoxStream;
 use tonic::metadata::MetadataValue;
 use tonic::{Request, Response, Status};
@@ -32,6 +33,7 @@ impl Management {
             data_bytes: budget.data(),
             quota_bytes: budget.quota(),
             snapshot_needs_space: self.context.node.snapshot_worker.needs_space(),
+            ..pb::GetMemoryResponse::default()
         }
     }
 }
@@ -89,9 +91,16 @@ impl ClusterRpc for Management {
 
     async fn get_memory(
         &self,
-        _request: Request<pb::GetMemoryRequest>,
+        request: Request<pb::GetMemoryRequest>,
     ) -> Result<Response<pb::GetMemoryResponse>, Status> {
-        let mut response = Response::new(self.memory());
+        let mut memory = self.memory();
+        if request.get_ref().measure_disk {
+            let disk = self.context.node.budget.node_disk();
+            let measure = spawn_blocking(move || (disk.id(), disk.reserve(memory.state_bytes)));
+            (memory.disk_id, memory.disk_reserve_bytes) =
+                measure.await.map_err(|error| Status::unavailable(error.to_string()))?;
+        }
+        let mut response = Response::new(memory);
         let history = self.context.node.budget.history();
         response.metadata_mut().insert(raft_api::status_warnings::HISTORY_BYTES, history.into());
         Ok(response)

@@ -164,6 +164,37 @@ async fn a_wal_on_its_own_disk_limits_the_log_but_not_the_quota() {
     assert!((size - f64::from(32 << 20)).abs() < 1.0, "{size}");
 }
 
+/// The data takes about 60 % of the quota.
+#[tokio::test]
+async fn backups_leave_the_space_that_the_node_needs() {
+    let mut cluster = Cluster::new(1);
+    let Some(_disk) = SmallDisk::mount(&cluster.path("data"), "size=64m") else { return };
+    cluster.start_all();
+    cluster.put("first", b"value").await;
+    let channel = dial(&cluster, 1).await;
+    for key in 0..60 {
+        put(channel.clone(), format!("key {key}")).await.unwrap();
+    }
+    let dir = cluster.path("data/backups");
+    std::fs::create_dir(&dir).unwrap();
+    let back_up =
+        |flags: &[&str]| cluster.run_client(&[&["backup", "data/backups"], flags].concat());
+    let count = || std::fs::read_dir(&dir).unwrap().count();
+    for _night in 0..6 {
+        let output = back_up(&["--keep", "7"]);
+        assert!(output.status.success(), "{output:?}");
+    }
+    let kept = count();
+    assert!((2..5).contains(&kept), "{kept}");
+
+    let refusal = (0..2).map(|_| back_up(&[])).find(|output| !output.status.success()).unwrap();
+    assert!(text(&refusal.stderr).contains("is on the disk of n1, and lacks"), "{refusal:?}");
+    assert!(kept <= count());
+    let has_noticed = async || cluster.memory(1).await.quota_bytes < 8 << 20;
+    until("the node to notice the backups", has_noticed).await;
+    put(channel, "another key".to_owned()).await.unwrap();
+}
+
 /// Fills a sole node that has 32 MiB of space, and makes it writable again.
 async fn grow_and_shrink(cluster: &Cluster) {
     cluster.put("first", b"value").await;

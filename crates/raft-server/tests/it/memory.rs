@@ -93,7 +93,7 @@ async fn history_is_limited_and_reported() {
         cluster.put("key", &vec![b'x'; 100_000]).await;
     }
     let mut client = ClusterRpcClient::new(connect(&cluster.client_address(1)).await);
-    let response = client.get_memory(pb::GetMemoryRequest {}).await.unwrap();
+    let response = client.get_memory(pb::GetMemoryRequest::default()).await.unwrap();
     let history = response.metadata().get(raft_api::status_warnings::HISTORY_BYTES).unwrap();
     let history: u64 = history.to_str().unwrap().parse().unwrap();
     assert!((3 << 19..=2 << 20).contains(&history), "{history}");

@@ -58,7 +58,7 @@ impl Cluster {
     /// Queries a node's memory usage.
     pub async fn memory(&self, id: u64) -> pb::GetMemoryResponse {
         let mut client = ClusterRpcClient::new(connect(&self.client_address(id)).await);
-        client.get_memory(pb::GetMemoryRequest {}).await.unwrap().into_inner()
+        client.get_memory(pb::GetMemoryRequest::default()).await.unwrap().into_inner()
     }
 
     /// Describes a node for a membership change.

@@ -38,25 +38,37 @@ pub(super) fn publish(file: UnfinishedFile, dir: &Path, cluster: &str) -> io::Re
 /// Deletes all but the `keep` newest backups in the directory of `newest` and returns the deleted
 /// paths. Only files whose name and header match this cluster are considered.
 pub(super) fn delete_old(newest: &Path, cluster: &str, keep: u64) -> io::Result<Vec<PathBuf>> {
-    let dir = newest.parent().unwrap_or(Path::new("."));
-    let header = read_header(newest)?;
-    let mut others = Vec::new();
-    for entry in fs::read_dir(dir)? {
-        let path = entry?.path();
-        let name = path.file_name().and_then(|name| name.to_str()).unwrap_or_default();
-        if path != newest
-            && is_backup_name(name, cluster)
-            && read_header(&path).is_ok_and(|other| other == header)
-        {
-            others.push(path);
-        }
-    }
-    // The names sort by timestamp.
-    others.sort_unstable();
+    let mut others = beside(newest, cluster)?;
     let excess = others.len().saturating_sub(usize::try_from(keep - 1).unwrap_or(usize::MAX));
     others.truncate(excess);
     others.iter().try_for_each(fs::remove_file)?;
     Ok(others)
+}
+
+/// All of this cluster's backups in `dir` except the newest, oldest first.
+pub(super) fn superseded(dir: &Path, cluster: &str) -> io::Result<Vec<PathBuf>> {
+    named_as_backups(dir, cluster)?.last().map_or(Ok(Vec::new()), |newest| beside(newest, cluster))
+}
+
+/// The other backups of this cluster in the directory of `backup`, oldest first.
+fn beside(backup: &Path, cluster: &str) -> io::Result<Vec<PathBuf>> {
+    let header = read_header(backup)?;
+    let mut others = named_as_backups(backup.parent().unwrap_or(Path::new(".")), cluster)?;
+    others.retain(|path| path != backup && read_header(path).is_ok_and(|other| other == header));
+    Ok(others)
+}
+
+fn named_as_backups(dir: &Path, cluster: &str) -> io::Result<Vec<PathBuf>> {
+    let mut paths = Vec::new();
+    for entry in fs::read_dir(dir)? {
+        let entry = entry?;
+        if entry.file_name().to_str().is_some_and(|name| is_backup_name(name, cluster)) {
+            paths.push(entry.path());
+        }
+    }
+    // The names sort by timestamp.
+    paths.sort_unstable();
+    Ok(paths)
 }
 
 fn name(cluster: &str, timestamp: SystemTime) -> String {
