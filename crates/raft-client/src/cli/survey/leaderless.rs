@@ -27,7 +27,7 @@ struct Voters {
     learners: Vec<u64>,
 }
 
-/// What is missing, and what to do. `None` if all voters respond, or any node reports a leader.
+/// What is missing, and what to do. `None` if all nodes respond, or any node reports a leader.
 pub(super) fn explanation(survey: &Survey) -> Option<String> {
     if survey.reports().iter().any(|report| report.leader_id != 0) {
         return None;
@@ -57,7 +57,12 @@ pub(super) fn explanation(survey: &Survey) -> Option<String> {
     }
     let voters = Voters::from_survey(survey)?;
     let needs_advice = !voters.unresponsive.is_empty() || voters.is_data_only_on_learners();
-    needs_advice.then(|| voters.describe(&survey.target.file_name()))
+    let file = survey.target.file_name();
+    if needs_advice {
+        return Some(voters.describe(&file));
+    }
+    let down = survey.nodes.iter().filter(|node| node.status.is_err()).map(|node| &*node.addr);
+    voters.describe_awaited(&down.collect::<Vec<_>>(), &file)
 }
 
 impl Voters {
@@ -93,6 +98,28 @@ impl Voters {
 
     fn is_data_only_on_learners(&self) -> bool {
         self.with_data.is_empty() && self.in_doubt.is_empty() && !self.learners.is_empty()
+    }
+
+    /// Explains a unanimous election that is waiting for the non-voters at the addresses `down`.
+    fn describe_awaited(&self, down: &[&str], file: &str) -> Option<String> {
+        let doubted = self.in_doubt.len() + self.new.len();
+        if down.is_empty() || !self.replaced.is_empty() || doubted < self.with_data.len() {
+            return None;
+        }
+        let remedy = if self.with_data.is_empty() && self.in_doubt.is_empty() {
+            let file = shell_words::quote(file);
+            format!(
+                "If this cluster has never had data, `raft-client set-config --file {file} \
+                 --bootstrap` starts it without them"
+            )
+        } else {
+            "If they are gone, remove them from the cluster file, and restart the voters".to_owned()
+        };
+        Some(format!(
+            "there is no leader: the voters may lack data, so the election is waiting for all \
+             nodes. Start the missing ones ({}). {remedy}",
+            down.join(", ")
+        ))
     }
 
     /// `file` is the name of the cluster file.
@@ -152,6 +179,16 @@ impl Voters {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_missing_non_voter_matters_only_without_an_intact_quorum() {
+        let describe = |voters: Voters| voters.describe_awaited(&["n4:7101"], "cluster.yaml");
+        let new = describe(Voters { new: vec![1], ..Voters::default() }).unwrap();
+        assert!(new.contains("(n4:7101)") && new.contains("--bootstrap"), "{new}");
+        let voters = |with_data| Voters { with_data, in_doubt: vec![3], ..Voters::default() };
+        assert!(describe(voters(vec![1])).unwrap().contains("remove them from the cluster file"));
+        assert_eq!(describe(voters(vec![1, 2])), None);
+    }
 
     #[test]
     fn leaderless_advice_depends_on_the_nodes_with_data() {
