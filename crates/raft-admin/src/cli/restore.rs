@@ -77,8 +77,7 @@ pub(super) struct Restore {
     #[arg(long)]
     without_auth: bool,
 
-    /// Skip this many revisions, which cancels all watchers [default: chosen from the clock, so
-    /// that no revision is used twice]
+    /// Skip this many revisions, which cancels all watchers [default: set by the clock]
     ///
     /// Clients may have seen later revisions than a backup contains, and these must not be reused.
     /// Use 0 only if the source has every write, as in a planned migration. The revision and the
