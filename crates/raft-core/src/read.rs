@@ -131,7 +131,8 @@ impl Node {
         let Some(leader) = follower.leader else { return };
         if !follower.reads.is_empty() {
             let tokens = core::mem::take(&mut follower.reads);
-            follower.asked.push_back(Asked { number, at: self.now, tokens, index: None });
+            let asked = Asked { number, at: self.now, commit: self.commit, tokens, index: None };
+            follower.asked.push_back(asked);
             self.send_read_index(leader);
         }
     }
@@ -161,6 +162,11 @@ impl Node {
         let is_own_request = self.is_own_request(id);
         let Role::Follower(follower) = &mut self.role else { return };
         if follower.leader != Some(from) || !is_own_request {
+            return;
+        }
+        // A restored leader may repeat a term, so that its shorter log seems to match.
+        if follower.asked.iter().any(|asked| asked.number <= id.number && index < asked.commit) {
+            self.drop_message(from, DropReason::Contradiction);
             return;
         }
         self.commit = self.commit.max(index.min(follower.received));

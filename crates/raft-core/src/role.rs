@@ -60,6 +60,8 @@ pub(crate) struct Asked {
     pub(crate) number: u64,
     /// When the request was last sent.
     pub(crate) at: Instant,
+    /// This node's commit index before the request. No read index can be lower.
+    pub(crate) commit: Index,
     /// The reads that started before the request.
     pub(crate) tokens: Vec<Token>,
     /// The read index, if a delegation has provided it. It may never be committed.

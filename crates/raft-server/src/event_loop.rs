@@ -413,15 +413,25 @@ impl<S: StateMachine> EventLoop<S> {
 
     /// Exits the process. Writing the marker blocks the loop, which must not serve anything more.
     fn exit(&self, halt: &Halt) -> ! {
-        let advice = if halt.is_state_wrong() {
-            if let Err(error) = quarantine::mark(&self.data_dir, &halt.to_string()) {
-                tracing::warn!(node = %self.me, %error, "could not quarantine the data directory");
+        let (marked, advice) = match halt {
+            Halt::Contradicted { .. } => {
+                (quarantine::mark_as_ahead(&self.data_dir), quarantine::advice_if_ahead())
             }
-            "restart this node: once the others have a quorum, it sets its files aside and rejoins"
-        } else {
-            "check that the state machine is deterministic. If a restart does not help, create a \
-             new cluster from the node that you trust, with `recover`"
+            Halt::Diverged(divergence) if divergence.is_outvoted => {
+                let advice = "restart this node: once the others have a quorum, it sets its files \
+                              aside and rejoins";
+                (quarantine::mark(&self.data_dir, &halt.to_string()), advice.to_owned())
+            }
+            // No state has a majority, and replaying the log may resolve that.
+            Halt::Diverged(_) => {
+                let advice = "check that the state machine is deterministic. If a restart does not \
+                              help, create a new cluster from the node that you trust, with `recover`";
+                (Ok(()), advice.to_owned())
+            }
         };
+        if let Err(error) = marked {
+            tracing::warn!(node = %self.me, %error, "could not quarantine the data directory");
+        }
         fatal::exit(Cause::Diverged, format_args!("{halt}; {advice}"))
     }
 

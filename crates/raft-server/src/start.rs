@@ -105,6 +105,7 @@ pub(crate) async fn run<S: StateMachine + Default>(
     let node = find_node(&options.config, options.id, options.joins, address)?;
     preflight::check_former_data_dir(&options.config, &node)?;
     claims::check_unclaimed(&node.data_dir)?;
+    quarantine::check_not_ahead(&node.data_dir)?;
 
     let mut disk = None;
     loop {

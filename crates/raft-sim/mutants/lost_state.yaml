@@ -113,6 +113,22 @@
       find: Some(Ballot::Rejected) => VoteResult::Lost,
       replace: Some(Ballot::Rejected) => VoteResult::Won,
 
+- name: a compacted entry matches any entry of the leader
+  found_by:
+    - script doubt/leader_lacks_compacted_entries
+  places:
+    - file: crates/raft-core/src/replication/follower.rs
+      find: id.index < base.index && base.term < id.term
+      replace: id.index < base.index && false
+
+- name: a follower accepts a read index below its commit index
+  found_by:
+    - script doubt/leader_repeats_a_term_with_fewer_entries
+  places:
+    - file: crates/raft-core/src/read.rs
+      find: asked.number <= id.number && index < asked.commit
+      replace: asked.number <= id.number && index < asked.commit && false
+
 - name: a future voter is ready
   found_by:
     - simulation

@@ -150,25 +150,47 @@ async fn bootstrap_waits_for_a_silent_learner_until_it_is_excused() {
     joiners.cluster.wait_for_log(1, "became the leader");
 }
 
-#[tokio::test]
-async fn restored_voter_gets_its_later_writes_from_the_learner() {
-    let mut joiners = start(&["", "role: learner"], &[1, 2], &[]);
+/// Stops n1, and gives it a file backup that lacks the key `later`, which the learner n2 has.
+async fn restore_voter_without_a_write(joiners: &mut Joiners) {
     joiners.succeeds("-f goal.yaml put key old");
     let dir = joiners.cluster.data_dir(1);
     let backup = joiners.cluster.path("backup");
-    joiners.kill(&[1]);
+    // No file may vanish while `cp` runs.
+    joiners.cluster.signal(1, Signal::SIGSTOP);
     assert!(Command::new("cp").arg("-a").arg(&dir).arg(&backup).status().unwrap().success());
-    joiners.start_with(1, "goal.yaml", &[]);
+    joiners.cluster.signal(1, Signal::SIGCONT);
     joiners.succeeds("-f goal.yaml put later new");
     until("the learner to have both keys", async || joiners.cluster.status(2).await.keys == 2)
         .await;
 
     joiners.wipe(1);
     fs::rename(&backup, &dir).unwrap();
+}
+
+#[tokio::test]
+async fn restored_voter_gets_its_later_writes_from_the_learner() {
+    let mut joiners = start(&["", "role: learner"], &[1, 2], &[]);
+    restore_voter_without_a_write(&mut joiners).await;
     joiners.start_with(1, "goal.yaml", &[]);
     assert_eq!(joiners.succeeds("-f goal.yaml get later -o raw").trim(), "new");
     until("n1 to lead", async || joiners.cluster.status(1).await.leader_id == 1).await;
     assert_eq!(joiners.cluster.status(1).await.keys, 2);
+}
+
+/// The restored voter's file does not list the learner, so it does not consult it.
+#[tokio::test]
+async fn learner_that_is_ahead_exits_and_keeps_its_data() {
+    let mut joiners = start(&["", "role: learner"], &[1, 2], &[]);
+    restore_voter_without_a_write(&mut joiners).await;
+    joiners.start_with(1, "1.yaml", &[]);
+    assert_eq!(joiners.cluster.ended(2).await.code(), Some(1));
+    joiners.cluster.wait_for_log(2, "may have the only copy of acknowledged writes");
+
+    joiners.kill(&[2]);
+    joiners.start_with(2, "goal.yaml", &[]);
+    assert_eq!(joiners.cluster.ended(2).await.code(), Some(2));
+    joiners.cluster.wait_for_log(2, "a leader has contradicted it");
+    assert!(joiners.cluster.data_dir(2).join("IDENTITY").exists());
 }
 
 #[tokio::test]

@@ -92,9 +92,12 @@ impl Node {
         Some(NewEntries { entries, end })
     }
 
-    /// Whether the log has a different entry at the index of `id`.
+    /// Whether the log has a different entry at the index of `id`. Terms never decrease, so no
+    /// compacted entry has a later one than the base.
     fn has_other_entry(&self, id: LogId) -> bool {
-        self.log.term_at(id.index).is_some_and(|term| term != id.term)
+        let base = self.log.base();
+        (id.index < base.index && base.term < id.term)
+            || self.log.term_at(id.index).is_some_and(|term| term != id.term)
     }
 
     /// The AppendEntries consistency check (§5.3).

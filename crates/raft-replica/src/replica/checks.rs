@@ -22,23 +22,12 @@ pub enum Halt {
     /// A leader's message cannot be part of the same history as this replica's log.
     #[error(
         "{by} contradicts this node: it is a second leader in this node's term, or its log \
-         conflicts with a committed entry. A data directory has been reverted to an older state"
+         lacks a committed entry. A data directory has been reverted to an older state"
     )]
     Contradicted {
         /// The leader.
         by: NodeId,
     },
-}
-
-impl Halt {
-    /// Whether this replica's data must not be used again. Otherwise no state has a majority, and
-    /// replaying the log may resolve that.
-    pub fn is_state_wrong(&self) -> bool {
-        match self {
-            Self::Diverged(divergence) => divergence.is_outvoted,
-            Self::Contradicted { .. } => true,
-        }
-    }
 }
 
 /// When this replica last started a check, or asked for one.

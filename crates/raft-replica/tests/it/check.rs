@@ -25,7 +25,7 @@ fn the_majority_decides_who_has_diverged() {
         cluster.pass(BUSY_CHECK);
         assert_eq!(cluster.diverged(), [2], "n{leader} leads");
         let halt = cluster.replica(2).halt().unwrap();
-        assert!(matches!(halt, Halt::Diverged(_)) && halt.is_state_wrong(), "{halt:?}");
+        assert!(matches!(halt, Halt::Diverged(divergence) if divergence.is_outvoted), "{halt:?}");
 
         cluster.stop(2);
         cluster.pass(Duration::from_secs(1));
