@@ -125,6 +125,25 @@ pub fn generations(disk: &dyn Disk, dir: &Path) -> Result<BTreeSet<u32>, DiskErr
     Ok(found)
 }
 
+/// Deletes the WAL segments and snapshots that were set aside because of corruption, and returns
+/// how many. A quarantined generation is intact, and may have writes that no other node has, so it
+/// stays. So do the small files, by which the generations are counted.
+pub fn delete_corrupt(disk: &dyn Disk, dir: &Path) -> Result<usize, DiskError> {
+    let metadata = or_empty(disk.list(dir), dir)?;
+    let is_corrupt =
+        |generation| !metadata.contains(&format!("{QUARANTINE_FILE}{SUFFIX}{generation}"));
+    let mut count = 0;
+    for dir in [dir.join(WAL_DIR), dir.join(SNAPSHOT_DIR)] {
+        let names = or_empty(disk.list(&dir), &dir)?;
+        for name in names.iter().filter(|name| generation_of(name).is_some_and(is_corrupt)) {
+            let path = dir.join(name);
+            disk.remove(&path).during("remove", &path)?;
+            count += 1;
+        }
+    }
+    Ok(count)
+}
+
 /// The name under which to set a single file aside, as a generation of its own.
 pub(crate) fn unused_name(disk: &dyn Disk, dir: &Path, name: &str) -> Result<String, DiskError> {
     let newest = generations(disk, dir)?.last().copied().unwrap_or(0);

@@ -6,7 +6,9 @@ use std::path::{Path, PathBuf};
 
 use raft_config::{ClusterSpec, NodeConfig};
 use raft_console::file_system;
+use raft_core::NodeId;
 use raft_replica::disk::list_current;
+use raft_replica::set_aside::delete_corrupt;
 use raft_replica::{DiskBudget, DiskShare, RealDisk};
 use rustix::fs::statvfs;
 
@@ -82,6 +84,17 @@ impl NodeDisk {
     pub fn reserve(&self, state: u64) -> u64 {
         let wal = if self.has_separate_wal() { 0 } else { usage(&self.data_dir.join(WAL)) };
         DiskBudget::reserve(state, usage(&self.data_dir.join(SNAPSHOTS)), wal)
+    }
+
+    /// Deletes the corrupt files that the node has set aside.
+    pub fn reclaim(&self, node: NodeId) {
+        match delete_corrupt(&RealDisk, &self.data_dir) {
+            Ok(0) => (),
+            Ok(files) => {
+                tracing::warn!(%node, files, "deleted corrupt set-aside files to free disk space");
+            }
+            Err(error) => tracing::debug!(%node, %error, "could not delete set-aside files"),
+        }
     }
 
     fn has_separate_wal(&self) -> bool {

@@ -113,11 +113,24 @@ impl MemoryBudget {
             sleep(LIMIT_POLL_INTERVAL).await;
             // These reads block while the kernel is modifying any cgroup.
             let disk = self.node_disk();
-            let measure = move || (SystemMemory::read(), disk.measure());
+            let needs_space = self.needs_disk_space();
+            let measure = move || {
+                if needs_space {
+                    disk.reclaim(node);
+                }
+                (SystemMemory::read(), disk.measure())
+            };
             if let Ok((Ok(available), disk)) = spawn_blocking(measure).await {
                 self.update_available(node, available, share.update(disk));
             }
         }
+    }
+
+    /// Whether the disk is full, or other files leave a quota that the state has nearly reached.
+    fn needs_disk_space(&self) -> bool {
+        let quota = self.disk().available.quota();
+        let is_crowded = quota < get(&self.quota) && quota / 5 * 4 < get(&self.state);
+        is_crowded || self.is_out_of_space.load(Ordering::Relaxed)
     }
 
     fn update_available(&self, node: NodeId, available: SystemMemory, disk: DiskShare) {

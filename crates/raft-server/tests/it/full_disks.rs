@@ -195,6 +195,28 @@ async fn backups_leave_the_space_that_the_node_needs() {
     put(channel, "another key".to_owned()).await.unwrap();
 }
 
+#[tokio::test]
+async fn corrupt_files_make_room_for_the_data_but_quarantined_ones_stay() {
+    let Some((cluster, _disks)) = start(1) else { return };
+    cluster.put("first", b"value").await;
+    let dir = cluster.data_dir(1);
+    let corrupt = dir.join("wal/0000000000000001.log.set-aside-1");
+    let quarantined = dir.join("wal/0000000000000001.log.set-aside-2");
+    std::fs::write(dir.join("QUARANTINED.set-aside-2"), "diverged").unwrap();
+    std::fs::write(&quarantined, "intact").unwrap();
+    std::fs::write(&corrupt, vec![1; 12 << 20]).unwrap();
+    let quota = async || cluster.memory(1).await.quota_bytes;
+    until("the node to notice the file", async || quota().await == 3 << 20).await;
+    assert!(corrupt.exists(), "the data does not need the space yet");
+
+    let channel = dial(&cluster, 1).await;
+    for key in 0..28 {
+        put(channel.clone(), format!("key {key}")).await.unwrap();
+    }
+    until("the whole quota", async || quota().await == 5 << 20).await;
+    assert!(!corrupt.exists() && quarantined.exists());
+}
+
 /// Fills a sole node that has 32 MiB of space, and makes it writable again.
 async fn grow_and_shrink(cluster: &Cluster) {
     cluster.put("first", b"value").await;

@@ -18,12 +18,12 @@ const IDENTITY: &str = "IDENTITY";
 /// The other files with fixed names in the data directory of `raft-server`. See
 /// `docs/dev/storage-formats.md`.
 const FILES: [&str; 10] = [
+    "AHEAD",
     "CLAIMED",
     "IDENTITY.next",
     "LAST_BACKUP",
     "LOCK",
     "ORIGIN",
-    "AHEAD",
     "PEERS",
     "QUARANTINED",
     "incoming.part",
