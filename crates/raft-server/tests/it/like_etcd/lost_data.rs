@@ -122,8 +122,10 @@ async fn member_with_data_stops_only_for_peers_with_a_leader() {
     // Member 1 is claimed, or first meets a second leader in its term. It keeps its writes.
     start(&mut cluster, 3);
     assert_exit(&mut cluster, 1, "exiting").await;
+    let is_claimed = cluster.data_dir(1).join("raft/CLAIMED").exists();
+    let reason = if is_claimed { CLAIM } else { "a leader has contradicted it" };
     start(&mut cluster, 1);
-    assert_exit(&mut cluster, 2, "another cluster with the same name").await;
+    assert_exit(&mut cluster, 2, reason).await;
     assert_eq!(get(&cluster, 2).await, "old");
 }
 
