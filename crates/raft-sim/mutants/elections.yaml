@@ -98,7 +98,7 @@
         if let Role::Candidate(campaign, _) = &mut self.role
             && reply.granted
         {
-            campaign.votes.insert(from, Ballot::new(true, doubt));
+            campaign.votes.insert(message.from, ballot);
             return self.become_leader_if_elected();
         }
         let Role::PreCandidate(campaign) = &mut self.role else { return };
