@@ -7,7 +7,6 @@ use tonic::{Response, Status};
 
 use super::Client;
 use crate::Fault;
-use crate::status::fault_of;
 
 #[doc(hidden)]
 impl Client {
@@ -60,7 +59,7 @@ impl Client {
         let attempt = async || {
             let connection = link.any_connection().await?;
             let response = call(ClusterRpcClient::new((*connection.channel).clone())).await;
-            response.map(Response::into_inner).map_err(|status| fault_of(&status))
+            response.map(Response::into_inner).map_err(|status| link.fault(&status))
         };
         let request = async {
             let logins = link.logins();

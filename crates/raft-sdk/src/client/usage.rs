@@ -4,7 +4,7 @@ use raft_api::pb::{self, cluster_rpc_client::ClusterRpcClient};
 use raft_rpc::client::Channel;
 use tonic::{Response, Status};
 
-use crate::{Client, Fault};
+use crate::{Client, Fault, FaultKind};
 
 #[doc(hidden)]
 impl Client {
@@ -29,14 +29,23 @@ impl Client {
         self.call_member(addr, async |mut node| node.confirm_backup(request).await).await.map(drop)
     }
 
-    /// Calls a node of this client's cluster, as this client's user.
+    /// Calls a node of this client's cluster, as this client's user. The call must be idempotent: a
+    /// node closes its connections when it reloads its certificates, and is then called again.
     async fn call_member<T>(
         &self,
         addr: &str,
         call: impl AsyncFn(ClusterRpcClient<Channel>) -> Result<Response<T>, Status>,
     ) -> Result<T, Fault> {
         let link = self.shared.directory.link(addr);
-        link.with_idle_timeout(self.call_timeout(), link.connection(0)).await?;
-        self.call_node_within(self.call_timeout(), addr, call).await
+        let attempt = async || {
+            link.with_idle_timeout(self.call_timeout(), link.connection(0)).await?;
+            self.call_node_within(self.call_timeout(), addr, &call).await
+        };
+        match attempt().await {
+            Err(Fault {
+                kind: FaultKind::ConnectionClosed | FaultKind::ConnectionLost, ..
+            }) => attempt().await,
+            response => response,
+        }
     }
 }

@@ -1,6 +1,7 @@
 //! `raft-client usage`.
 
-use test_support::{installed, wait_for};
+use raft_sdk::{Client, Options};
+use test_support::{TIME_LIMIT, installed, wait_for};
 
 use super::*;
 use crate::permissions::started;
@@ -103,4 +104,21 @@ async fn usage_lists_the_users_of_the_old_ca_until_they_have_new_certificates() 
 
     expect(&cluster, 0, "rm certs/n2.*; raft-server certs --remove-old-authority");
     wait_for("the end of the rotation", || old_ca().is_null().then_some(()));
+}
+
+/// A node also closes its connections when it reloads its certificates.
+#[tokio::test]
+async fn usage_is_requested_again_if_the_node_has_closed_the_connection() {
+    let mut cluster = Cluster::started(1);
+    cluster.put("key", b"value").await;
+    let addr = cluster.client_address(1);
+    let timeouts = Options { operation_timeout: TIME_LIMIT, ..Options::new([&addr]) };
+    let client = Client::new(Options { attempt_timeout: TIME_LIMIT, ..timeouts });
+    let client = client.connect().await.unwrap();
+    client.client_usage(&addr).await.unwrap();
+    // This blocks the only runtime thread, so the client does not notice the closed connection.
+    cluster.kill(1);
+    cluster.start(1);
+    wait_for("the node", || cluster.run_client(&["get", "key"]).status.success().then_some(()));
+    client.client_usage(&addr).await.unwrap();
 }
