@@ -190,9 +190,12 @@ async fn backups_leave_the_space_that_the_node_needs() {
     let refusal = (0..2).map(|_| back_up(&[])).find(|output| !output.status.success()).unwrap();
     assert!(text(&refusal.stderr).contains("is on the disk of n1, and lacks"), "{refusal:?}");
     assert!(kept <= count());
-    let has_noticed = async || cluster.memory(1).await.quota_bytes < 8 << 20;
-    until("the node to notice the backups", has_noticed).await;
-    put(channel, "another key".to_owned()).await.unwrap();
+    // A running node ignores small changes of the free space, but a new one measures it exactly.
+    cluster.kill(1);
+    cluster.start(1);
+    cluster.put("first", b"again").await;
+    assert!(cluster.memory(1).await.quota_bytes < 8 << 20);
+    put(dial(&cluster, 1).await, "another key".to_owned()).await.unwrap();
 }
 
 #[tokio::test]
