@@ -311,10 +311,10 @@ impl Node {
             return;
         }
         if let Role::Follower(follower) = &mut self.role {
-            // A leader only switches to newer snapshots. A chunk of an older one was reordered, and
-            // must not replace the newer staging file.
+            // Data of an older snapshot was reordered, and must not replace the newer staging file.
+            // But a leader that could not write the newer one starts again, with a probe.
             let newer = |incoming: &Incoming| meta.last.index < incoming.meta.last.index;
-            if follower.incoming.as_ref().is_some_and(newer) {
+            if !data.is_empty() && follower.incoming.as_ref().is_some_and(newer) {
                 return;
             }
             follower.incoming = Some(Incoming { meta: meta.clone(), met });
