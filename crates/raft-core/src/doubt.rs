@@ -184,15 +184,22 @@ impl Node {
     }
 
     /// Drops a message that is not from a known member, unless it is a consulted node's response.
+    /// That node may have joined after this node's backup. It offers its newer log only to a
+    /// candidate in a later term than its own.
     pub(crate) fn on_unverified_message(&mut self, message: &Message, reason: DropReason) {
         if let Body::PreVoteReply(reply) = &message.body
             && matches!(reason, DropReason::NotAMember | DropReason::WrongIncarnation)
-            && self.consulted_non_voters().any(|id| id == message.from)
+            && self.consulted.contains(&message.from)
         {
-            self.on_pre_vote_reply(message, reply);
-        } else {
-            self.drop_message(message.from, reason);
+            let is_pre_candidate = matches!(self.role, Role::PreCandidate(_));
+            if is_pre_candidate && message.term <= self.credible_term_max() {
+                self.retry_in_higher_term(message.term, reply);
+            }
+            if !self.members.active().is_voter(message.from) {
+                return self.on_pre_vote_reply(message, reply);
+            }
         }
+        self.drop_message(message.from, reason);
     }
 
     /// Counts votes for an election that needs every voter. The first election does not wait for

@@ -84,7 +84,13 @@ impl Node {
     /// involve them.
     fn consult_non_voters(&mut self) {
         for to in Vec::from_iter(self.consulted_non_voters()) {
-            let vote_request = self.vote_request(to, false);
+            let mut vote_request = self.vote_request(to, false);
+            // Only the log matters, so any disk may respond, as it may for a member that it has yet
+            // to become. But an initial member's response may identify its disk.
+            let member = self.members.active().member_id(to);
+            if member.is_none_or(|member| !self.would_trust_any_disk(member)) {
+                vote_request.yours = LogId::new(self.next_term(), Index(0));
+            }
             self.send_with_term(to, self.next_term(), Body::PreVote(vote_request));
         }
     }
@@ -113,12 +119,13 @@ impl Node {
         self.hard_state.term.max(self.heard_term).next()
     }
 
-    /// Restarts PreVote, because another node has reached a higher term. This node does not wait
-    /// for its next timeout, and does not persist the term, which would delay its vote on a slow
-    /// disk.
-    pub(crate) fn retry_in_higher_term(&mut self, term: Term) {
-        self.heard_term = term;
-        self.start_pre_vote();
+    /// Restarts PreVote if a node in a higher term has rejected it. This node does not wait for its
+    /// next timeout, and does not persist the term, which would delay its vote on a slow disk.
+    pub(crate) fn retry_in_higher_term(&mut self, term: Term, reply: &VoteReply) {
+        if !reply.granted && self.next_term() <= term {
+            self.heard_term = term;
+            self.start_pre_vote();
+        }
     }
 
     /// Handles PreVote. It is granted only if the term is higher, the sender's log is at least as
@@ -127,16 +134,16 @@ impl Node {
         let is_higher_term = self.hard_state.term < request_term;
         let log_ok = self.is_up_to_date(request.last);
         let is_eligible = is_higher_term
-            && self.matches_incarnation(request.yours)
             && !self.has_other_live_leader(from)
             && !self.has_pending_vote_for_other(from);
-        if is_eligible && log_ok {
+        if is_eligible && log_ok && self.matches_incarnation(request.yours) {
             self.send_pre_vote_reply(from, VoteReply { granted: true, asked: request_term });
             self.yield_to_rival(from, request.last);
             return;
         }
         self.reject_pre_vote(from, request_term);
-        if is_eligible {
+        // A restored candidate's log may be too old to know this member.
+        if is_eligible && !log_ok {
             self.allow_campaign();
             self.campaign_soon(from);
         }

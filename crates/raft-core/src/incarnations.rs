@@ -171,6 +171,12 @@ impl Node {
         }
     }
 
+    /// Whether this node would record the incarnation of any disk that grants this member's vote.
+    pub(crate) fn would_trust_any_disk(&self, member: MemberId) -> bool {
+        member.is_initial()
+            && (self.is_bootstrapping() || !self.hard_state.peers.contains_key(&member))
+    }
+
     /// Whether this node knows a member's incarnation. A leader never promotes a member without it,
     /// because any disk with the member's ID could then vote.
     pub(crate) fn is_incarnation_known(&self, id: NodeId) -> bool {

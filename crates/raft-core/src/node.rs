@@ -464,14 +464,12 @@ impl Node {
         // One message raises the term by at most `TERMS_AHEAD_MAX`. A message that is further ahead
         // is dropped, but the term still advances by that much. A higher term without a vote is
         // harmless, and nodes that really are so far apart must be able to converge.
-        let credible_term_max = Term(self.hard_state.term.0.saturating_add(TERMS_AHEAD_MAX));
+        let credible_term_max = self.credible_term_max();
         if let Body::PreVoteReply(reply) = &message.body
             && matches!(self.role, Role::PreCandidate(_))
             && message.term <= credible_term_max
         {
-            if !reply.granted && self.heard_term < message.term {
-                self.retry_in_higher_term(message.term);
-            }
+            self.retry_in_higher_term(message.term, reply);
             return true;
         }
         self.become_follower(message.term.min(credible_term_max), None);
@@ -479,6 +477,11 @@ impl Node {
             self.drop_message(message.from, DropReason::Malformed);
         }
         message.term <= credible_term_max
+    }
+
+    /// The highest term that one message can take this node to.
+    pub(crate) fn credible_term_max(&self) -> Term {
+        Term(self.hard_state.term.0.saturating_add(TERMS_AHEAD_MAX))
     }
 
     /// Whether `id` is absent from all known configurations.
