@@ -17,6 +17,7 @@ mod store;
 mod turn;
 mod work;
 
+use std::collections::BTreeSet;
 use std::path::Path;
 use std::sync::Arc;
 
@@ -92,7 +93,10 @@ pub struct Host {
     disk_incarnation: Option<Incarnation>,
     /// Whether the next start detects that the directory is a copy.
     is_copy: bool,
-    backup: Option<Backup>,
+    /// The backups of the current disk, oldest first.
+    backups: Vec<Backup>,
+    /// The nodes in the cluster file, unless the operator keeps it up to date.
+    listed_nodes: Option<BTreeSet<NodeId>>,
     /// Whether the machine is powered on.
     is_on: bool,
 }
@@ -154,7 +158,8 @@ impl Host {
             refuses_to_start: false,
             disk_incarnation: None,
             is_copy: false,
-            backup: None,
+            backups: Vec::new(),
+            listed_nodes: None,
             is_on: is_initial_member,
         }
     }
@@ -198,7 +203,7 @@ impl Host {
         self.was_disk_replaced = true;
         self.disk_incarnation = None;
         self.is_copy = false;
-        self.backup = None;
+        self.backups.clear();
         self.refuses_to_start = false;
     }
 

@@ -47,6 +47,7 @@ pub fn run(plan: Plan, out: Option<Box<dyn io::Write>>) -> Report {
         check_history(&mut world)?;
         world.serve_under_conditions()?;
         world.wipe_initial_members()?;
+        world.restore_backups()?;
         world.run_drill()
     }));
     let violation = match outcome {

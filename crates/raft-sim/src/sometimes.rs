@@ -170,6 +170,12 @@ sometimes! {
     RevertedToCopy = "restarts from a stale copy",
     /// A node restarted from a backup without noticing.
     RevertedInPlace = "disks reverted in place",
+    /// A node was restored from a backup whose members have changed since.
+    RestoredOldMembers = "restores across a membership change",
+    /// A restore left the voters without a way to the latest writes.
+    RestoreLostWrites = "restores that lose writes",
+    /// The operator replaced a disk because all nodes were ready.
+    ReplacedWhenReady = "disks replaced as soon as all nodes were ready",
     /// A node restarted on an up-to-date copy of its directory.
     Moved = "moved directories",
     /// A node with a corrupt file started empty.

@@ -12,11 +12,12 @@ mod operator;
 mod preferred_leader;
 mod readiness;
 mod recovery;
+mod restores;
 mod state_loss;
 mod streams;
 mod with_applications;
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 use bytes::Bytes;
 use lin_check::{History, OpId};
@@ -71,6 +72,8 @@ pub struct World {
     tokens_issued: u64,
     /// The probe responses, with their arrival times.
     probe_responses: BTreeMap<Token, (u64, Outcome)>,
+    /// The machines whose disks the operator replaces as soon as all nodes are ready.
+    due_replacements: VecDeque<NodeId>,
     acts: Vec<Planned>,
     recovery: Recovery,
     /// Randomness for request latency and loss, for each client and for the operator (`None`).
@@ -134,6 +137,7 @@ impl World {
             tokens: BTreeMap::new(),
             tokens_issued: 0,
             probe_responses: BTreeMap::new(),
+            due_replacements: VecDeque::new(),
             acts,
             recovery,
             request_rngs,
@@ -200,7 +204,9 @@ impl World {
             Event::Wake(id, life) => {
                 self.on_process(id, life, Host::wake)?;
                 self.check_ready_cluster()?;
-                self.notify_applications(id)
+                self.notify_applications(id)?;
+                self.replace_disk_if_ready();
+                Ok(())
             }
             Event::Write(id, life) => self.on_process(id, life, Host::write),
             Event::Snapshot(id, life) => self.on_process(id, life, Host::snapshot),

@@ -1,6 +1,8 @@
 //! Backups of a machine's disk, and restarts from them.
 
-use raft_core::{Index, LogId, Membership};
+use std::collections::BTreeSet;
+
+use raft_core::{Index, LogId, Membership, NodeId};
 
 use super::{End, Host};
 use crate::agenda::Env;
@@ -20,7 +22,7 @@ pub enum Revert {
 /// An earlier state of a disk.
 pub(crate) struct Backup {
     disk: SimDisk,
-    model: DiskModel,
+    pub(crate) model: DiskModel,
     is_wal_settled: bool,
     /// The node's commit index and active membership at the time.
     pub(crate) commit: Index,
@@ -28,7 +30,7 @@ pub(crate) struct Backup {
 }
 
 impl Host {
-    /// Replaces the machine's backup, if its node is running and has data.
+    /// Backs up the disk, if the node is running and has data.
     pub(crate) fn back_up(&mut self, env: &mut Env) {
         let Some(replica) = self.replica() else { return };
         let model = env.witness.ledger.disk(self.id).clone();
@@ -36,7 +38,7 @@ impl Host {
             return;
         }
         env.witness.trace.note(env.now_us, format_args!("{} backs up {}", self.id, model.last()));
-        self.backup = Some(Backup {
+        self.backups.push(Backup {
             disk: self.disk.copy(),
             model,
             is_wal_settled: self.is_wal_settled,
@@ -45,17 +47,26 @@ impl Host {
         });
     }
 
-    pub(crate) fn backup(&self) -> Option<&Backup> {
-        self.backup.as_ref()
+    pub(crate) fn backups(&self) -> &[Backup] {
+        &self.backups
     }
 
-    /// Stops the process, and replaces the disk with its backup.
+    pub(crate) fn last_backup(&self) -> Option<&Backup> {
+        self.backups.last()
+    }
+
+    /// Stops the process, and replaces the disk with its last backup.
     pub(crate) fn revert(&mut self, env: &mut Env, kind: Revert) {
+        let last = self.backups.len().checked_sub(1).expect("the caller made a backup");
+        self.revert_to(env, last, kind);
+    }
+
+    /// Stops the process, and replaces the disk with the backup at this position.
+    pub(crate) fn revert_to(&mut self, env: &mut Env, position: usize, kind: Revert) {
         if self.process.is_some() {
             self.end(env, End::Power);
         }
-        let Backup { disk, model, is_wal_settled, .. } =
-            self.backup.as_ref().expect("the caller made a backup");
+        let Backup { disk, model, is_wal_settled, .. } = &self.backups[position];
         let last = model.last();
         env.witness.trace.note(env.now_us, format_args!("{} reverts to {last}: {kind:?}", self.id));
         env.witness.sometimes.hit(match kind {
@@ -68,6 +79,11 @@ impl Host {
         self.is_copy = kind == Revert::Copy;
         self.has_bad_disk = true;
         self.refuses_to_start = false;
+    }
+
+    /// Gives the node a cluster file with these nodes, or with `None` an up-to-date one.
+    pub(crate) fn set_listed_nodes(&mut self, nodes: Option<BTreeSet<NodeId>>) {
+        self.listed_nodes = nodes;
     }
 
     /// Makes the next start detect that the directory is a copy.

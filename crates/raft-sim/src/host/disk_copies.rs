@@ -104,7 +104,7 @@ impl Host {
         self.cluster = cluster;
         self.party = Party::Cluster;
         self.is_copy = false;
-        self.backup = None;
+        self.backups.clear();
         self.bootstrap = Membership::default();
         Ok(Some((bootstrapped.membership, RecoveredState { node: self.id, entries, disk })))
     }

@@ -204,9 +204,13 @@ impl Process {
         }
     }
 
-    /// Makes a node without a leader consult the nodes in its cluster file, as the server does. The
-    /// operator keeps that file in line with the `committed` membership.
-    pub(super) fn update_consulted(&mut self, committed: &Membership) {
+    /// Makes a node without a leader consult the nodes in its cluster file, as the server does. By
+    /// default, the operator keeps that file in line with the `committed` membership.
+    pub(super) fn update_consulted(
+        &mut self,
+        listed: Option<&BTreeSet<NodeId>>,
+        committed: &Membership,
+    ) {
         let node = self.replica().node();
         if node.leader().is_some() {
             return;
@@ -214,7 +218,7 @@ impl Process {
         let consulted = if node.is_bootstrapping() {
             &node.membership().learners - &self.excused
         } else {
-            committed.members()
+            listed.cloned().unwrap_or_else(|| committed.members())
         };
         if consulted != self.consulted {
             self.consulted.clone_from(&consulted);

@@ -76,7 +76,7 @@ impl Host {
             process.memory.draw_peak(env);
         }
 
-        process.update_consulted(env.witness.ledger.membership());
+        process.update_consulted(self.listed_nodes.as_ref(), env.witness.ledger.membership());
         let mut before = process.before();
         let mut facts = process.facts(now, wall_ms, &env.scenario);
         process.drain_inbox(now, &facts, &env.scenario);

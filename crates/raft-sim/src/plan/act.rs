@@ -120,6 +120,8 @@ acts! {
     /// A disk is permanently lost, if the cluster can tolerate that. The machine continues with a
     /// new disk.
     DiskLost = "disk-lost" { who: Who, down: Span, },
+    /// The operator replaces a node's disk as soon as all nodes pass their readiness probes.
+    Replace = "replace" { who: Who, },
     /// A running node's disk is backed up.
     Backup = "backup" { who: Who, },
     /// A node restarts from its last backup, if the cluster can tolerate that.
@@ -190,6 +192,7 @@ impl Act {
             | Self::WriteError { .. }
             | Self::ReadError { .. }
             | Self::Rot { .. }
+            | Self::Replace { .. }
             | Self::Backup { .. }
             | Self::FoundAnew { .. }
             | Self::FalseHint { .. }

@@ -39,6 +39,7 @@ impl Plan {
         draw_operator_commands(&scenario, &mut acts);
         draw_singular_faults(&scenario, &mut acts);
         draw_reverts(&scenario, &mut acts);
+        draw_replacements(&scenario, &mut acts);
         draw_shared_pause(&scenario, &mut acts);
         draw_corruption(&scenario, &mut acts);
         draw_upgrades(&scenario, &mut acts);
@@ -194,6 +195,23 @@ fn draw_reverts(scenario: &Scenario, acts: &mut Vec<Planned>) {
             acts.push(Planned { at: Span(at_us), act: Act::CutOff { who: Who::Leader, lasts } });
         }
     });
+    // Backups of all nodes, for the restores at the end of the run.
+    for _ in 0..3 {
+        let at = Span(rng.between(0, scenario.faults_us));
+        acts.extend(ids.iter().map(|&id| Planned { at, act: Act::Backup { who: Who::Node(id) } }));
+    }
+}
+
+/// Generates a rolling replacement of the disks.
+fn draw_replacements(scenario: &Scenario, acts: &mut Vec<Planned>) {
+    let mut rng = Rng::stream(scenario.seed, "replacements");
+    if scenario.has(Fault::DiskLost) && rng.chance(500) {
+        let ids = scenario.ids();
+        let at = Span(rng.between(0, scenario.faults_us / 2));
+        for _ in 0..rng.between(2, 5) {
+            acts.push(Planned { at, act: Act::Replace { who: Who::Node(rng.pick(&ids)) } });
+        }
+    }
 }
 
 /// Pauses all nodes together, as on a shared machine.

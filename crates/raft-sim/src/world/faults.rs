@@ -66,6 +66,7 @@ impl World {
             | Act::Full { who, .. }
             | Act::Rot { who, .. }
             | Act::DiskLost { who, .. }
+            | Act::Replace { who }
             | Act::Backup { who }
             | Act::Revert { who, .. }
             | Act::Move { who, .. }
@@ -101,6 +102,7 @@ impl World {
             }
             Act::Rot { salt: Salt(salt), .. } => return self.rot(id, salt),
             Act::DiskLost { down, .. } => self.lose_disk(id, down),
+            Act::Replace { .. } => self.due_replacements.push_back(id),
             Act::Backup { .. } => drop(self.on_host(id, Host::back_up)),
             Act::Revert { kind, down, .. } => self.revert(id, kind, down),
             Act::Move { down, .. } => self.move_directories(&BTreeSet::from([id]), down),

@@ -1,11 +1,13 @@
 //! What the readiness probes promise to an operator who waits for them.
 
-use raft_core::NodeId;
+use raft_core::{Index, Membership, NodeId};
 
 use super::World;
+use crate::agenda::{Event, Party};
 use crate::contact;
 use crate::host::Host;
 use crate::invariants::{Violation, has_quorum};
+use crate::sometimes::Mark;
 
 impl World {
     /// Whether every member would pass a readiness probe.
@@ -19,12 +21,46 @@ impl World {
     fn is_ready(&self, id: NodeId) -> bool {
         self.hosts.get(&id).and_then(Host::replica).is_some_and(|replica| {
             let node = replica.node();
-            self.env.witness.ledger.commit() <= node.commit_index()
+            self.env.witness.ledger.commit().max(Index(1)) <= node.commit_index()
                 && node.leader().is_some()
                 && node.is_own_member()
                 && !node.is_in_doubt()
                 && !node.awaits_promotion(contact::wants_vote)
         })
+    }
+
+    /// Replaces the next disk that is due. The operator relies on the probes alone, so the
+    /// liveness checks fail if they have promised too much.
+    pub(super) fn replace_disk_if_ready(&mut self) {
+        if self.due_replacements.is_empty() || !self.env.faulty || !self.are_all_ready() {
+            return;
+        }
+        // The operator knows the size of the cluster, and does not resize it meanwhile.
+        let ledger = &self.env.witness.ledger;
+        let members = ledger.membership().members();
+        let tolerates_loss = |membership: &Membership| {
+            let future_voters = contact::awaiting_promotion(membership).count();
+            membership.members() == members && 3 <= membership.voters.len() + future_voters
+        };
+        // These are further faults: a corrupt file that nobody has read yet, a reverted machine,
+        // and a crash before the end of a doubt is durable.
+        let has_hidden_fault = |id: &NodeId| {
+            ledger.lacks_reverted_entries(*id)
+                || ledger.is_in_doubt(*id)
+                || self.hosts[id].disk().was_corrupted()
+        };
+        if self.has_pending_change()
+            || !ledger.possible().all(tolerates_loss)
+            || members.iter().any(has_hidden_fault)
+        {
+            return;
+        }
+        let id = self.due_replacements.pop_front().filter(|id| members.contains(id));
+        if let Some(id) = id.filter(|id| self.hosts[id].party == Party::Cluster) {
+            self.env.witness.sometimes.hit(Mark::ReplacedWhenReady);
+            self.wipe_member(id);
+            self.env.after(1_000, Event::Start(id));
+        }
     }
 
     /// Checks that a cluster whose nodes are all ready survives the loss of any minority of the

@@ -128,7 +128,7 @@ impl World {
     /// Whether a node has a backup, and every quorum since then keeps an intact node without it.
     fn can_be_reverted(&self, id: NodeId) -> bool {
         let host = self.hosts.get(&id).filter(|host| host.party == Party::Cluster);
-        let Some(backup) = host.and_then(Host::backup) else { return false };
+        let Some(backup) = host.and_then(Host::last_backup) else { return false };
         let keeps_intact_node = |voters: &BTreeSet<NodeId>| {
             let impaired = voters.iter().filter(|&&voter| voter == id || self.is_impaired(voter));
             2 * impaired.count() <= voters.len()
@@ -144,7 +144,7 @@ impl World {
     /// same, and all voters have the node's log, which is committed and reaches its term.
     fn is_redundant(&self, id: NodeId) -> bool {
         let ledger = &self.env.witness.ledger;
-        let Some(backup) = self.hosts.get(&id).and_then(Host::backup) else { return false };
+        let Some(backup) = self.hosts.get(&id).and_then(Host::last_backup) else { return false };
         let Some(disk) = ledger.disks.get(&id) else { return false };
         let last = disk.last();
         let has_log = |voter| ledger.disks.get(&voter).is_some_and(|disk| disk.holds(last));
