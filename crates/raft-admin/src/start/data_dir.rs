@@ -47,6 +47,13 @@ pub fn record_origin(node: &NodeConfig) {
     if let Err(error) = origin::record(&node.data_dir) {
         tracing::debug!(node = %id, %data_dir, %error, "could not write the ORIGIN file");
     }
+    if !origin::can_detect_copies(&node.data_dir) {
+        tracing::warn!(
+            node = %id, %data_dir,
+            "this file system has neither birth times nor file handles, so the node may not detect \
+             a restored file backup: replace a lost directory with an empty one instead"
+        );
+    }
 }
 
 /// Logs a rebuilt snapshot, and any data truncated from the WAL tail.

@@ -54,6 +54,11 @@ fn are_different_files(stored: &Value, current: &Value) -> bool {
     differs("origin_handle") || differs("wal_handle")
 }
 
+/// Whether the directory's file system can tell a restored file from the one that it replaced.
+pub(super) fn can_detect_copies(data_dir: &Path) -> bool {
+    created_ns(data_dir).is_some() || file_handle(data_dir).is_some()
+}
+
 /// Records that a node is using this directory, or has just stopped using it.
 pub fn record(data_dir: &Path) -> io::Result<()> {
     let next = data_dir.join(NEXT_FILE);
