@@ -220,12 +220,14 @@ impl Directory {
         {
             self.record_members(response);
         }
-        let rank = |response: &pb::GetConfigurationResponse| {
-            (!response.removed, response.term, response.node_id == response.leader_id)
+        // An empty node knows only its cluster file.
+        let rank = |(response, node): &(pb::GetConfigurationResponse, Arc<NodeIdentity>)| {
+            let is_leader = response.node_id == response.leader_id;
+            (!response.removed, is_leader || !node.is_empty, response.term, is_leader)
         };
         // Ties go to the first response.
-        let best = responses.into_iter().map(|(response, _)| response).rev();
-        best.max_by_key(rank).ok_or(reasons)
+        let best = responses.into_iter().rev().max_by_key(rank);
+        best.map(|(response, _)| response).ok_or(reasons)
     }
 
     /// Asks a node for the leader. A search stops waiting for a cross-region node soon after a
