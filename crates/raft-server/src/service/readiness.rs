@@ -16,6 +16,7 @@ use tokio::time::sleep;
 use tokio_util::sync::CancellationToken;
 
 use super::{ServiceContext, etcd, members};
+use crate::handle::Handle;
 
 /// How often a leaderless node probes the other nodes while clients are waiting.
 pub(super) const PROBE_INTERVAL: Duration = Duration::from_millis(500);
@@ -56,7 +57,7 @@ impl Readiness {
     pub(super) async fn run(self, context: ServiceContext) {
         tokio::select! {
             biased;
-            () = etcd::catch_up(context.handle.clone()) => (),
+            () = catch_up(context.handle.clone()) => (),
             () = self.track_outage(&context) => (),
         }
         self.caught_up.cancel();
@@ -98,6 +99,14 @@ impl Readiness {
             }
         }
     }
+}
+
+/// Waits until the node is up to date and, if it is meant to, votes. `etcdctl endpoint health`
+/// passes on any node that accepts its connection.
+async fn catch_up(handle: Handle) {
+    let mut view = handle.watch();
+    etcd::catch_up(handle).await;
+    drop(view.wait_for(|view| !view.awaits_promotion).await);
 }
 
 /// Whether every other node is known to be stopped or leaderless.
