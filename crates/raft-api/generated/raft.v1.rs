@@ -425,6 +425,8 @@ pub enum Refusal {
     /// This node is no longer a member and does not know the leader. The message and
     /// GetLeader list its last known members.
     Removed = 19,
+    /// A new voter's disk is too small for the data. It remains a learner.
+    MembershipDiskTooSmall = 20,
 }
 impl Refusal {
     /// String value of the enum field names used in the ProtoBuf definition.
@@ -453,6 +455,7 @@ impl Refusal {
             Self::Transfer => "REFUSAL_TRANSFER",
             Self::MembershipTooMany => "REFUSAL_MEMBERSHIP_TOO_MANY",
             Self::Removed => "REFUSAL_REMOVED",
+            Self::MembershipDiskTooSmall => "REFUSAL_MEMBERSHIP_DISK_TOO_SMALL",
         }
     }
     /// Creates an enum from field names used in the ProtoBuf definition.
@@ -478,6 +481,7 @@ impl Refusal {
             "REFUSAL_TRANSFER" => Some(Self::Transfer),
             "REFUSAL_MEMBERSHIP_TOO_MANY" => Some(Self::MembershipTooMany),
             "REFUSAL_REMOVED" => Some(Self::Removed),
+            "REFUSAL_MEMBERSHIP_DISK_TOO_SMALL" => Some(Self::MembershipDiskTooSmall),
             _ => None,
         }
     }
@@ -1739,6 +1743,9 @@ pub struct GetMemoryResponse {
     /// The free space that the node needs there to keep its quota above its state.
     #[prost(uint64, tag = "11")]
     pub disk_reserve_bytes: u64,
+    /// The node whose disk limits quota_bytes. 0 if the memory or `storage.quota` does.
+    #[prost(uint64, tag = "12")]
+    pub quota_disk_node: u64,
 }
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct GetDigestRequest {}
@@ -4065,6 +4072,9 @@ pub struct PeerExtension {
     pub disk_space: ::core::option::Option<PeerDiskSpace>,
     #[prost(message, optional, tag = "9")]
     pub priority: ::core::option::Option<PeerPriority>,
+    /// The sender is exiting, because a leader lacks entries that it has committed.
+    #[prost(bool, tag = "10")]
+    pub contradicted: bool,
 }
 /// A voter's leader priority, if it is above 0.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
@@ -4512,6 +4522,9 @@ pub struct Diagnostics {
     /// The number of generations of set-aside files in the data directory.
     #[prost(uint64, tag = "8")]
     pub set_aside: u64,
+    /// The members that have exited, because a leader lacks entries that they have committed.
+    #[prost(uint64, repeated, tag = "9")]
+    pub contradicted: ::prost::alloc::vec::Vec<u64>,
 }
 /// The last error on an outbound link.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
@@ -4597,6 +4610,8 @@ pub enum MemberError {
     LastVoter = 10,
     /// The new voters would not have a responsive quorum.
     Unhealthy = 11,
+    /// The learner's disk is too small for the data. etcd has no such error.
+    DiskTooSmall = 12,
 }
 impl MemberError {
     /// String value of the enum field names used in the ProtoBuf definition.
@@ -4616,6 +4631,7 @@ impl MemberError {
             Self::TooMany => "MEMBER_ERROR_TOO_MANY",
             Self::LastVoter => "MEMBER_ERROR_LAST_VOTER",
             Self::Unhealthy => "MEMBER_ERROR_UNHEALTHY",
+            Self::DiskTooSmall => "MEMBER_ERROR_DISK_TOO_SMALL",
         }
     }
     /// Creates an enum from field names used in the ProtoBuf definition.
@@ -4632,6 +4648,7 @@ impl MemberError {
             "MEMBER_ERROR_TOO_MANY" => Some(Self::TooMany),
             "MEMBER_ERROR_LAST_VOTER" => Some(Self::LastVoter),
             "MEMBER_ERROR_UNHEALTHY" => Some(Self::Unhealthy),
+            "MEMBER_ERROR_DISK_TOO_SMALL" => Some(Self::DiskTooSmall),
             _ => None,
         }
     }

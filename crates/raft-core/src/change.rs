@@ -174,6 +174,9 @@ impl Node {
         let must_wait = !change.force;
         let mut ready = true;
         for &id in change.target.voters.difference(&active.voters) {
+            if must_wait && self.disqualified.contains(&id) {
+                return Err(MembershipRefusal::Disqualified { id });
+            }
             ready &= self.has_caught_up(id, must_wait, &mut change.rounds)?;
         }
         if !ready {

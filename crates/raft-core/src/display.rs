@@ -277,6 +277,7 @@ impl Display for Input {
             Self::Delegate(to) => write!(f, "delegate to {to}"),
             Self::Excuse(voters) => write!(f, "excuse {} voters", voters.len()),
             Self::Consult(nodes) => write!(f, "consult {} nodes", nodes.len()),
+            Self::Disqualify(learners) => write!(f, "disqualify {} learners", learners.len()),
         }
     }
 }

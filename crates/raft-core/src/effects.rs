@@ -212,6 +212,12 @@ pub enum MembershipRefusal {
         /// The new voter.
         id: NodeId,
     },
+    /// The application has [disqualified](crate::Input::Disqualify) a new voter. It remains a
+    /// learner.
+    Disqualified {
+        /// The new voter.
+        id: NodeId,
+    },
 }
 
 /// Why a leadership transfer was rejected or aborted.

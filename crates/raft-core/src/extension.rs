@@ -57,6 +57,9 @@ pub enum ExtensionBody {
     },
     /// The sender would like to lead. It is valid in any term.
     Priority(Announcement),
+    /// The sender is exiting, because a leader lacks entries that it has committed. The core
+    /// ignores this.
+    Contradicted,
 }
 
 /// A voter's leader priority.
@@ -124,7 +127,8 @@ impl Node {
             | ExtensionBody::Check(_)
             | ExtensionBody::Report(..)
             | ExtensionBody::DiskSpace { .. }
-            | ExtensionBody::Priority(_) => (),
+            | ExtensionBody::Priority(_)
+            | ExtensionBody::Contradicted => (),
         }
     }
 
@@ -146,6 +150,7 @@ impl fmt::Display for Extension {
             }
             ExtensionBody::Subscribe => f.write_str("Subscribe"),
             ExtensionBody::RequestCheck => f.write_str("RequestCheck"),
+            ExtensionBody::Contradicted => f.write_str("Contradicted"),
             ExtensionBody::Check(index) => write!(f, "Check {index}"),
             ExtensionBody::Report(index, state) => write!(f, "Report {index} {:016x}", state.hash),
             ExtensionBody::Priority(voter) => write!(f, "Priority {}", voter.priority),

@@ -111,6 +111,9 @@ pub enum Input {
     /// Makes a unanimous election wait for these nodes as well, although they may not be voters in
     /// this node's log. Give it before the first tick. Replaces the previous set.
     Consult(BTreeSet<NodeId>),
+    /// Makes a leader refuse to promote these learners, unless the change is forced. Replaces the
+    /// previous set.
+    Disqualify(BTreeSet<NodeId>),
 }
 
 impl Input {
@@ -127,6 +130,7 @@ impl Input {
                 | Self::Delegate(_)
                 | Self::Excuse(_)
                 | Self::Consult(_)
+                | Self::Disqualify(_)
         )
     }
 }

@@ -96,6 +96,8 @@ pub struct Node {
     pub(crate) excused: BTreeSet<NodeId>,
     /// The nodes that a unanimous election waits for, besides the voters.
     pub(crate) consulted: BTreeSet<NodeId>,
+    /// The learners that only a forced change promotes.
+    pub(crate) disqualified: BTreeSet<NodeId>,
     /// The time until which this node may campaign although it is not a voter in its own log: see
     /// [`Node::allow_campaign`].
     pub(crate) promotable_until: Instant,
@@ -172,6 +174,7 @@ impl Node {
             undecided: 0,
             excused: BTreeSet::new(),
             consulted: BTreeSet::new(),
+            disqualified: BTreeSet::new(),
             promotable_until: Instant(0),
             awaited_successor: None,
             removed: None,
@@ -230,6 +233,7 @@ impl Node {
             Input::Delegate(to) => self.delegate(to),
             Input::Excuse(voters) => self.excused = voters,
             Input::Consult(nodes) => self.consulted = nodes,
+            Input::Disqualify(learners) => self.disqualified = learners,
         }
         // Debug builds check the invariants after every input. Other builds check them only when
         // the effects are taken, which is still before anything is sent.

@@ -39,6 +39,9 @@ fn status_of(error: MemberError) -> Status {
         MemberError::NotInSync => {
             failed_precondition("can only promote a learner member which is in sync with leader")
         }
+        MemberError::DiskTooSmall => {
+            failed_precondition("can only promote a learner member whose disk can hold the data")
+        }
         MemberError::TooMany => failed_precondition("too many learner members in cluster"),
         MemberError::LastVoter => {
             failed_precondition("re-configuration failed due to not enough started members")

@@ -20,6 +20,7 @@
 
 mod announce;
 mod clock;
+mod contradictions;
 mod delayed;
 mod disk_sizes;
 mod eviction;
@@ -104,6 +105,8 @@ pub struct Driver<S: StateMachine> {
     subscriptions: Subscriptions,
     disk_sizes: DiskSizes,
     readmission: Readmission,
+    /// See [`Driver::contradicted_members`].
+    contradicted: BTreeSet<NodeId>,
     /// When to look for cancelled [`Operation::AwaitWrite`] requests next.
     cancellation_check_at: Instant,
     eviction: EvictionRound,
@@ -224,6 +227,7 @@ impl<S: StateMachine> Driver<S> {
             subscriptions: Subscriptions::default(),
             disk_sizes: DiskSizes::default(),
             readmission: Readmission::default(),
+            contradicted: BTreeSet::new(),
             cancellation_check_at: Instant::default(),
             eviction: EvictionRound::default(),
             wal_watchdog: Watchdog::default(),

@@ -235,6 +235,11 @@ impl<S: StateMachine> Replica<S> {
         self.node.step(self.node.now(), Input::Consult(nodes));
     }
 
+    /// Keeps these learners from being promoted; see [`Input::Disqualify`].
+    pub(crate) fn disqualify(&mut self, learners: BTreeSet<NodeId>) {
+        self.node.step(self.node.now(), Input::Disqualify(learners));
+    }
+
     /// Delegates the commit of the durable entries to a follower; see [`Input::Delegate`].
     pub(crate) fn delegate(&mut self, to: NodeId) {
         self.node.step(self.node.now(), Input::Delegate(to));

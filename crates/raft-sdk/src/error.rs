@@ -478,6 +478,7 @@ impl FaultKind {
             | Refusal::MembershipChanged
             | Refusal::MembershipUnreachable
             | Refusal::MembershipBehind
+            | Refusal::MembershipDiskTooSmall
             | Refusal::Transfer => Self::Reconfiguration,
         }
     }

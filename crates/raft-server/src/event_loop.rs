@@ -17,11 +17,12 @@
 //!   are sent only after the WAL writer has fsynced their data.
 //! * The loop publishes the membership, the auth state and the applied index before sending
 //!   responses, because another thread reads them to fill in each response.
-//! * The process exits as soon as the replica halts.
+//! * Once the replica has halted, the loop serves nothing, and the process exits.
 
 mod bootstrap;
 mod environment;
 mod events;
+mod halt;
 mod health;
 mod history_loss;
 mod inspections;
@@ -37,11 +38,10 @@ use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
-use raft_admin::start::quarantine;
 use raft_core::{Body, ElectionCause, Event, Index, Instant, Message, NodeId, Persist, RoleName};
 pub(crate) use raft_replica::driver::STALL_THRESHOLD;
 use raft_replica::driver::{Driver, Effects, Limits};
-use raft_replica::{Halt, Replica, SnapshotJob, StateMachine, Turn};
+use raft_replica::{Replica, SnapshotJob, StateMachine, Turn};
 use tokio::sync::mpsc;
 use tokio::task::JoinSet;
 use tokio::time::Sleep;
@@ -62,8 +62,6 @@ use crate::identity::{ClusterIdentity, active_versions};
 use crate::latency::{StdInstant, WriteLatency};
 use crate::memory::budget::MemoryBudget;
 use crate::process::clock::Clock;
-use crate::process::fatal;
-use crate::process::fatal::Cause;
 use crate::storage::Completion;
 use crate::storage::queue::Queue;
 use crate::storage::writer::JobTimes;
@@ -221,6 +219,7 @@ impl<S: StateMachine> EventLoop<S> {
         // New futures would register and unregister their wakers in every turn.
         let mut stop = pin!(stop.cancelled());
         let mut drained = pin!(drained.cancelled());
+        self.listen_for_callers().await;
         let mut now = self.clock.now();
         while !self.driver.is_stopped(now) {
             self.arm_timer(now);
@@ -231,6 +230,9 @@ impl<S: StateMachine> EventLoop<S> {
             self.drain_events(started_at);
             loop {
                 self.turn();
+                if let Some(&halt) = self.driver.replica().halt() {
+                    self.exit(halt).await;
+                }
                 now = self.clock.now();
                 if !self.driver.resume(now, &self.outputs) {
                     break;
@@ -365,8 +367,8 @@ impl<S: StateMachine> EventLoop<S> {
         self.outputs.snapshot_worker.pace.record_turn(times.finished_at, has_responded, is_writing);
         self.outputs.budget.check_quota(replica.applied() == replica.node().last().index);
         self.outputs.identity.update(replica.cluster_id(), active_versions(replica));
-        if let Some(halt) = replica.halt() {
-            self.exit(halt);
+        if replica.halt().is_some() {
+            return;
         }
         self.trace.take_if(|trace| trace.ends_at < self.driver.replica_time(now));
         if let Some(trace) = &mut self.trace {
@@ -409,30 +411,6 @@ impl<S: StateMachine> EventLoop<S> {
             );
         }
         self.serve_queries(now);
-    }
-
-    /// Exits the process. Writing the marker blocks the loop, which must not serve anything more.
-    fn exit(&self, halt: &Halt) -> ! {
-        let (marked, advice) = match halt {
-            Halt::Contradicted { .. } => {
-                (quarantine::mark_as_ahead(&self.data_dir), quarantine::advice_if_ahead())
-            }
-            Halt::Diverged(divergence) if divergence.is_outvoted => {
-                let advice = "restart this node: once the others have a quorum, it sets its files \
-                              aside and rejoins";
-                (quarantine::mark(&self.data_dir, &halt.to_string()), advice.to_owned())
-            }
-            // No state has a majority, and replaying the log may resolve that.
-            Halt::Diverged(_) => {
-                let advice = "check that the state machine is deterministic. If a restart does not \
-                              help, create a new cluster from the node that you trust, with `recover`";
-                (Ok(()), advice.to_owned())
-            }
-        };
-        if let Err(error) = marked {
-            tracing::warn!(node = %self.me, %error, "could not quarantine the data directory");
-        }
-        fatal::exit(Cause::Diverged, format_args!("{halt}; {advice}"))
     }
 
     fn serve_queries(&mut self, now: Instant) {

@@ -421,6 +421,12 @@ fn membership_error(cause: MembershipRefusal) -> (pb::Refusal, String) {
                 format!("{id} is not responding or not catching up, so it stays a learner");
             return (pb::Refusal::MembershipBehind, message);
         }
+        MembershipRefusal::Disqualified { id } => {
+            let message = format!(
+                "the disk of {id} would lower the quota below the data, so it stays a learner"
+            );
+            return (pb::Refusal::MembershipDiskTooSmall, message);
+        }
     };
     (refusal, message.to_owned())
 }

@@ -20,6 +20,7 @@ impl PeerExtension {
             }
             ExtensionBody::Subscribe => Self { subscribe: true, ..empty },
             ExtensionBody::RequestCheck => Self { request_check: true, ..empty },
+            ExtensionBody::Contradicted => Self { contradicted: true, ..empty },
             ExtensionBody::Check(index) => Self { check: Some(index.0), ..empty },
             ExtensionBody::Report(index, Fingerprint { hash, digest }) => {
                 Self { report: Some(PeerReport { index: index.0, hash, digest }), ..empty }
@@ -52,6 +53,8 @@ impl PeerExtension {
             Some(ExtensionBody::Priority(Announcement { priority, process, uptime_s }))
         } else if self.request_check {
             Some(ExtensionBody::RequestCheck)
+        } else if self.contradicted {
+            Some(ExtensionBody::Contradicted)
         } else {
             self.subscribe.then_some(ExtensionBody::Subscribe)
         }
@@ -101,6 +104,7 @@ mod tests {
             ExtensionBody::Delegate(Delegation { read: None, ..delegation }),
             ExtensionBody::Subscribe,
             ExtensionBody::RequestCheck,
+            ExtensionBody::Contradicted,
             ExtensionBody::Priority(Announcement { priority: 3, process: 2, uptime_s: 1 }),
             ExtensionBody::DiskSpace { size: 6, available: 5, is_short: true },
             ExtensionBody::Check(Index(6)),

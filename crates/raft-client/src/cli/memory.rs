@@ -60,6 +60,13 @@ impl Memory {
         Some(format!("n{id} exceeds its quota: the state uses {used}; {QUOTA_HINT}"))
     }
 
+    /// Names the node whose disk limits the quota of the leader at this address, if a disk does.
+    fn limit_note(&self, leader: &str) -> Option<String> {
+        let NodeMemory { quota, quota_disk_node, .. } = *self.0.get(leader)?;
+        let (id, quota) = (quota_disk_node?, binary_size(quota));
+        Some(format!("the disk of n{id} limits the cluster's quota to {quota}"))
+    }
+
     /// Whether the node at this address has no space for its next snapshot.
     pub(super) fn snapshot_needs_space(&self, addr: &str) -> bool {
         self.0.get(addr).is_some_and(|memory| memory.snapshot_needs_space)
@@ -78,6 +85,7 @@ impl Memory {
             "requests": memory.requests,
             "data": memory.data,
             "quota": memory.quota,
+            "quota_disk_node": memory.quota_disk_node,
             "snapshot_needs_space": memory.snapshot_needs_space,
         })
     }
@@ -103,9 +111,10 @@ fn short_size(bytes: u64) -> String {
     binary_size(bytes).replace(' ', "")
 }
 
-fn used_quota(&NodeMemory { state, quota, .. }: &NodeMemory) -> String {
+fn used_quota(&NodeMemory { state, quota, quota_disk_node, .. }: &NodeMemory) -> String {
     let used = percent(state, quota);
-    format!("{}, {used} % of the {} quota", binary_size(state), binary_size(quota))
+    let cause = quota_disk_node.map_or_default(|id| format!(" that the disk of n{id} allows"));
+    format!("{}, {used} % of the {} quota{cause}", binary_size(state), binary_size(quota))
 }
 
 fn percent(part: u64, whole: u64) -> u64 {
@@ -133,7 +142,15 @@ pub(super) async fn run(context: &Context) -> Result<CommandOutput, Failure> {
             table(COLUMNS, rows).into_bytes()
         }
     };
-    Ok(CommandOutput { code: survey.verdict().health.code(), ..CommandOutput::from_data(data) })
+    let leads =
+        |node: &&NodeStatus| node.status.as_ref().is_ok_and(|it| it.leader_id == it.node_id);
+    let note =
+        survey.nodes.iter().find(leads).and_then(|node| survey.memory.limit_note(&node.addr));
+    Ok(CommandOutput {
+        code: survey.verdict().health.code(),
+        note,
+        ..CommandOutput::from_data(data)
+    })
 }
 
 #[cfg(test)]

@@ -138,6 +138,7 @@ async fn rejected_change_includes_the_leaders_message() {
         (Refusal::MembershipSenseless, Refused::Senseless),
         (Refusal::MembershipUnreachable, Refused::Unreachable),
         (Refusal::MembershipBehind, Refused::Behind),
+        (Refusal::MembershipDiskTooSmall, Refused::DiskTooSmall),
     ];
     for (refusal, why) in table {
         fakes.on_next_change(move |_, _| Some((refusal, "in its words")));

@@ -185,6 +185,8 @@ async fn learner_that_is_ahead_exits_and_keeps_its_data() {
     joiners.start_with(1, "1.yaml", &[]);
     assert_eq!(joiners.cluster.ended(2).await.code(), Some(1));
     joiners.cluster.wait_for_log(2, "may have the only copy of acknowledged writes");
+    let problems = status(&joiners)["problems"].to_string();
+    assert!(problems.contains("n2 has exited, because it is ahead of the leader"), "{problems}");
 
     joiners.kill(&[2]);
     joiners.start_with(2, "goal.yaml", &[]);

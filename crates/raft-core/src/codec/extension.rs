@@ -19,6 +19,7 @@ const REPORT: u64 = 6;
 const REPORT_DIGEST: u64 = 7;
 const DISK_SPACE: u64 = 8;
 const PRIORITY: u64 = 9;
+const CONTRADICTED: u64 = 10;
 
 pub(super) fn put_extension(out: &mut Vec<u8>, extension: &Extension) {
     let Extension { cluster, from, incarnation, to, term, body } = *extension;
@@ -33,6 +34,7 @@ pub(super) fn put_extension(out: &mut Vec<u8>, extension: &Extension) {
         }
         ExtensionBody::Subscribe => put_numbers(out, &[SUBSCRIBE]),
         ExtensionBody::RequestCheck => put_numbers(out, &[REQUEST_CHECK]),
+        ExtensionBody::Contradicted => put_numbers(out, &[CONTRADICTED]),
         ExtensionBody::Check(index) => put_numbers(out, &[CHECK, index.0]),
         ExtensionBody::Report(index, Fingerprint { hash, digest: None }) => {
             put_numbers(out, &[REPORT, index.0, hash]);
@@ -69,6 +71,7 @@ pub(super) fn take_extension(from: &mut Bytes) -> Option<Extension> {
             }),
             SUBSCRIBE => ExtensionBody::Subscribe,
             REQUEST_CHECK => ExtensionBody::RequestCheck,
+            CONTRADICTED => ExtensionBody::Contradicted,
             CHECK => ExtensionBody::Check(Index(take_u64(from)?)),
             kind @ (REPORT | REPORT_DIGEST) => {
                 let index = Index(take_u64(from)?);

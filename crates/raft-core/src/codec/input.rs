@@ -29,6 +29,7 @@ const EXTENSION: u8 = 9;
 const DELEGATE: u8 = 10;
 const EXCUSE: u8 = 11;
 const CONSULT: u8 = 12;
+const DISQUALIFY: u8 = 13;
 
 // The tag after the time.
 const TICK: u8 = 0;
@@ -114,6 +115,7 @@ pub(crate) fn put_step(out: &mut Vec<u8>, now: Instant, input: &Input) {
         Input::Delegate(to) => put_number(out, DELEGATE, to.0),
         Input::Excuse(voters) => put_nodes(out, EXCUSE, voters),
         Input::Consult(nodes) => put_nodes(out, CONSULT, nodes),
+        Input::Disqualify(learners) => put_nodes(out, DISQUALIFY, learners),
     }
 }
 
@@ -142,6 +144,7 @@ pub(crate) fn take_step(kind: u8, from: &mut Bytes, previous: Instant) -> Option
         DELEGATE => Input::Delegate(NodeId(take_u64(from)?)),
         EXCUSE => Input::Excuse(take_ids(from)?),
         CONSULT => Input::Consult(take_ids(from)?),
+        DISQUALIFY => Input::Disqualify(take_ids(from)?),
         _ => return None,
     };
     Some((previous, input))

@@ -214,6 +214,7 @@ fn inputs() -> impl Strategy<Value = Input> {
         any::<u64>().prop_map(|to| Input::Delegate(NodeId(to))),
         vec(any::<u64>(), 0..4)
             .prop_map(|ids| Input::Consult(ids.into_iter().map(NodeId).collect())),
+        any::<u64>().prop_map(|id| Input::Disqualify([NodeId(id)].into())),
     ]
 }
 

@@ -131,6 +131,7 @@ impl Digest {
             awaited_successor,
             excused,
             consulted: _,
+            disqualified: _,
             promotable_until,
             removed,
             staging,

@@ -116,7 +116,8 @@ impl Node {
             | Input::RestoreEvicted(_)
             | Input::Delegate(_)
             | Input::Excuse(_)
-            | Input::Consult(_) => (),
+            | Input::Consult(_)
+            | Input::Disqualify(_) => (),
         }
     }
 }

@@ -7,7 +7,7 @@
 //! there. Other files count only if no quorum has more space: a minority that they fill must not
 //! block the cluster.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use raft_core::{Extension, ExtensionBody, Instant, NodeId, Term};
 
@@ -20,6 +20,10 @@ pub(super) struct DiskSizes {
     followers: BTreeMap<NodeId, Report>,
     /// The space that limits the quota.
     pub(super) cluster: DiskBudget,
+    /// The voter whose disk that is.
+    pub(super) limiting_voter: Option<NodeId>,
+    /// The learners whose promotion would lower the quota below the data.
+    pub(super) too_small: BTreeSet<NodeId>,
     /// When to look for changes of the membership, and for failed followers.
     review_at: Instant,
     /// This node's last report, the term in which a leader could accept it, and its time.
@@ -41,10 +45,24 @@ impl<S: StateMachine> Driver<S> {
         }
     }
 
-    /// Whether promoting a learner would lower the quota below the data.
-    pub(super) fn is_disk_too_small(&self, learner: NodeId) -> bool {
-        let report = self.disk_sizes.followers.get(&learner);
-        report.is_some_and(|report| report.disk.size.quota() < self.replica.state_bytes())
+    /// Keeps the core from promoting a learner whose disk is too small for the data.
+    fn disqualify_small_disks(&mut self) {
+        let learners = self.replica.node().membership().learners.iter().copied();
+        let is_too_small = |id: &NodeId| {
+            let report = self.disk_sizes.followers.get(id);
+            report.is_some_and(|report| report.disk.size.quota() < self.replica.state_bytes())
+        };
+        let too_small: BTreeSet<_> = learners.filter(is_too_small).collect();
+        if too_small != self.disk_sizes.too_small {
+            self.disk_sizes.too_small.clone_from(&too_small);
+            self.replica.disqualify(too_small);
+        }
+    }
+
+    /// The voter whose disk leaves only this much space.
+    fn voter_with(&self, space: DiskBudget) -> Option<NodeId> {
+        let smallest = self.disks().find(|(_, disk)| disk.size == space);
+        smallest.or_else(|| self.disks().find(|(_, disk)| disk.available == space)).map(|it| it.0)
     }
 
     /// This node's disk and, on a leader, those of the other live voters.
@@ -84,6 +102,8 @@ impl<S: StateMachine> Driver<S> {
         let cluster = sizes.chain(self.available_to_quorum()).min().unwrap_or_default();
         let own = cluster.min(limits.disk.available);
         self.disk_sizes.cluster = cluster;
+        self.disk_sizes.limiting_voter = self.voter_with(cluster);
+        self.disqualify_small_disks();
         self.replica.set_quota(limits.quota.min(cluster.quota()));
         self.replica.set_quorum_short_of_space(self.is_quorum_short());
         let log = own.min(limits.disk.wal);

@@ -3,7 +3,7 @@
 //! [`super::pacing`] works from the replica's estimates, so backpressure starts early and evenly.
 //! [`super::pressure`] works from the kernel's accounting, and acts when the estimates fall short.
 
-use raft_core::Instant;
+use raft_core::{Instant, NodeId};
 
 use super::gauge::ProcessLimit;
 use super::pressure::Activity;
@@ -33,6 +33,8 @@ pub struct MemoryReport {
     pub usage: MemoryUse,
     /// The disk space that limits this node's quota. On a leader, it depends on all voters.
     pub disk: DiskBudget,
+    /// The node whose disk that is.
+    pub disk_node: Option<NodeId>,
     /// Whether this leader rejects writes because a disk is full, regardless of the quota.
     pub is_out_of_space: bool,
     pub level: PressureLevel,
@@ -121,6 +123,7 @@ impl<S: StateMachine> Driver<S> {
         MemoryReport {
             usage,
             disk: self.disk_sizes.cluster,
+            disk_node: self.disk_sizes.limiting_voter,
             is_out_of_space: self.replica.accepts_only_deletions(),
             level,
             is_snapshot_urgent: blocks_peer || self.pacer.is_snapshot_urgent(),

@@ -23,6 +23,7 @@ impl<S: StateMachine> Driver<S> {
     /// Handles a message from a peer.
     pub fn receive(&mut self, now: Instant, message: Message) {
         self.health.observe(&message);
+        self.contradicted.remove(&message.from);
         if !self.wal_watchdog.admits(&message.body, self.limits) {
             return;
         }
@@ -60,7 +61,9 @@ impl<S: StateMachine> Driver<S> {
 
     /// Handles an extension from a peer.
     pub fn receive_extension(&mut self, now: Instant, extension: Extension) {
+        self.contradicted.remove(&extension.from);
         match extension.body {
+            ExtensionBody::Contradicted => self.on_contradiction_notice(&extension),
             ExtensionBody::Subscribe => self.on_subscribe(now, &extension),
             ExtensionBody::DiskSpace { size, available, is_short } => {
                 let disk = DiskShare::crowded(DiskBudget(size), DiskBudget(available));

@@ -113,7 +113,7 @@ impl<S: StateMachine> Driver<S> {
         let is_replaced = |id: &NodeId| self.readmission.is_replaced(now, node, *id);
         let mut peers = node.peers();
         peers.retain(|peer| current.learners.contains(&peer.id) && wants_vote(peer.id));
-        peers.retain(|peer| !self.is_disk_too_small(peer.id));
+        peers.retain(|peer| !self.disk_sizes.too_small.contains(&peer.id));
 
         if let Some(peer) = peers.iter().find(|peer| peer.is_caught_up) {
             let mut target = current.clone();

@@ -3,10 +3,11 @@
 use std::time::Duration;
 
 use raft_core::{
-    DropReason, Event, Extension, ExtensionBody, Fingerprint, Index, Instant, LogId, Node, NodeId,
+    DropReason, Event, Extension, ExtensionBody, Fingerprint, Index, Input, Instant, LogId, Node,
+    NodeId,
 };
 
-use super::Replica;
+use super::{INTERNAL_TOKEN, Replica};
 use crate::check::{Checks, Divergence, Standing};
 use crate::state_machine::StateMachine;
 
@@ -109,11 +110,16 @@ impl<S: StateMachine> Replica<S> {
             | ExtensionBody::Delegate(_)
             | ExtensionBody::Subscribe
             | ExtensionBody::DiskSpace { .. }
-            | ExtensionBody::Priority(_) => (),
+            | ExtensionBody::Priority(_)
+            | ExtensionBody::Contradicted => (),
         }
     }
 
     fn on_check(&mut self, index: Index) {
+        // The check was delayed, or this replica is ahead of its leader. A read index tells which.
+        if index < self.node.commit_index() {
+            self.node.step(self.node.now(), Input::Read(INTERNAL_TOKEN));
+        }
         // With a backlog, the state machine may have started on the next entry.
         let is_at_rest = self.backlog.is_empty() && self.loading.is_none();
         if self.applied() < index || is_at_rest {

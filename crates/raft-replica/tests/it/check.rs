@@ -5,7 +5,7 @@ use std::assert_matches;
 use std::time::Duration;
 
 use bytes::Bytes;
-use raft_core::{Instant, NodeId, Token};
+use raft_core::{Body, ExtensionBody, Instant, NodeId, Token};
 use raft_replica::{Halt, Outcome, Turn};
 
 use crate::replicas::Cluster;
@@ -119,6 +119,23 @@ fn restarts_and_elections_cause_no_divergence() {
             let status = cluster.replica(id).status(cluster.now);
             assert_eq!(status.checked, status.applied, "round {round}: {status:?}");
         }
+    }
+}
+
+/// A leader that announces a shorter log may have been restored. The core halts on its read index.
+#[test]
+fn a_check_below_the_commit_index_makes_a_follower_ask_for_a_read_index() {
+    let mut cluster = Cluster::new(&[]);
+    cluster.elect(1);
+    cluster.write_all(1, 3);
+    cluster.pass(BUSY_CHECK);
+    let last = cluster.replica(1).node().last().index;
+    for (index, asks) in [(last, false), (last.prev(), true)] {
+        let check = cluster.replica(1).node().extension(NodeId(2), ExtensionBody::Check(index));
+        let follower = &mut cluster.processes.get_mut(&NodeId(2)).unwrap().replica;
+        follower.receive_extension(check);
+        let sent = follower.take().send;
+        assert_eq!(sent.iter().any(|message| matches!(message.body, Body::ReadIndex(_))), asks);
     }
 }
 

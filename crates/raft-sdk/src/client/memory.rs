@@ -27,6 +27,8 @@ pub struct NodeMemory {
     pub data: u64,
     /// The limit on `state`.
     pub quota: u64,
+    /// The node whose disk limits the quota, unless the memory or `storage.quota` does.
+    pub quota_disk_node: Option<u64>,
     /// Whether the last snapshot ran out of disk space. Until space is freed, the Raft log grows in
     /// memory and on disk.
     pub snapshot_needs_space: bool,
@@ -85,6 +87,7 @@ impl From<pb::GetMemoryResponse> for NodeMemory {
             budget: response.budget_bytes,
             data: response.data_bytes,
             quota: response.quota_bytes,
+            quota_disk_node: Some(response.quota_disk_node).filter(|&id| id != 0),
             snapshot_needs_space: response.snapshot_needs_space,
         }
     }

@@ -72,6 +72,8 @@ pub enum Refused {
     Unreachable,
     /// A new voter does not respond or is too slow. It stays a learner.
     Behind,
+    /// A new voter's disk is too small for the data. It stays a learner.
+    DiskTooSmall,
 }
 
 /// A change that was not made or not completed.
@@ -352,6 +354,7 @@ impl RunningChange<'_> {
             Refusal::MembershipTooMany => return rejected(Refused::TooMany),
             Refusal::MembershipUnreachable => return rejected(Refused::Unreachable),
             Refusal::MembershipBehind => return rejected(Refused::Behind),
+            Refusal::MembershipDiskTooSmall => return rejected(Refused::DiskTooSmall),
             Refusal::MembershipTooEarly
             | Refusal::MembershipInProgress
             | Refusal::MembershipChanged => self.back_off().await?,

@@ -4,20 +4,27 @@
 //! cluster file. There are two exceptions: an operator's override, and a cluster on one machine,
 //! whose nodes are commonly started by hand and share their disk. Neither excuses a voter after the
 //! first election.
+//!
+//! etcd's flags need not list the current members. The learners in the log, and the nodes that dial
+//! this one as it starts, then take the file's place.
 
 use std::collections::BTreeSet;
 
 use raft_core::NodeId;
 use raft_replica::StateMachine;
+use tokio::time::sleep;
 
 use super::EventLoop;
 use crate::transport::Reachability;
+use crate::transport::empty_port::REDIAL_WINDOW;
 
 /// The nodes that a unanimous election waits for.
 #[derive(Debug, Default)]
 pub(super) struct Electorate {
-    /// The nodes in the cluster file. Without one, the learners in the log take their place.
+    /// The nodes in the cluster file. `None` with etcd's flags.
     listed: Option<BTreeSet<NodeId>>,
+    /// The nodes that have dialled this one, until it has a leader.
+    callers: BTreeSet<NodeId>,
     /// Whether nodes that refuse connections are excused.
     excuses_stopped: bool,
     pub(super) excused_by_operator: BTreeSet<NodeId>,
@@ -39,13 +46,24 @@ impl<S: StateMachine> EventLoop<S> {
         self
     }
 
+    /// Lets every running member dial a node that may have been restored to before it joined.
+    pub(super) async fn listen_for_callers(&mut self) {
+        let node = self.driver.replica().node();
+        if self.electorate.listed.is_none() && node.is_in_doubt() && !node.is_bootstrapping() {
+            sleep(REDIAL_WINDOW).await;
+            self.electorate.callers = self.outputs.address_book.watch().borrow().ids().collect();
+            self.update_electorate();
+        }
+    }
+
     /// Tells a replica without a leader which nodes are consulted and excused now.
     pub(super) fn update_electorate(&mut self) {
         let node = self.driver.replica().node();
+        let electorate = &mut self.electorate;
         if node.leader().is_some() {
+            electorate.callers.clear();
             return;
         }
-        let electorate = &mut self.electorate;
         let is_bootstrapping = node.is_bootstrapping();
         let is_excused = |id: &NodeId| {
             let is_stopped = self.outputs.peers.reachability(*id) == Reachability::Refused;
@@ -55,8 +73,8 @@ impl<S: StateMachine> EventLoop<S> {
         let membership = node.membership();
         // The initial members are those in the file, unless an operator has chosen fewer.
         let listed = electorate.listed.as_ref().filter(|_| !is_bootstrapping);
-        let listed = listed.unwrap_or(&membership.learners);
-        let consulted: BTreeSet<_> = listed.iter().copied().filter(|id| !is_excused(id)).collect();
+        let listed = listed.unwrap_or(&membership.learners).union(&electorate.callers);
+        let consulted: BTreeSet<_> = listed.copied().filter(|id| !is_excused(id)).collect();
         let excused: BTreeSet<_> = membership.voters.iter().copied().filter(is_excused).collect();
         if consulted != electorate.consulted {
             electorate.consulted.clone_from(&consulted);

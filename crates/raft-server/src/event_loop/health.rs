@@ -1,5 +1,6 @@
 //! Reports the node's state to health checks and monitoring.
 
+use std::collections::BTreeSet;
 use std::time::Duration;
 
 use raft_core::{Body, DropReason, Event, Index, Instant, Message, NodeId};
@@ -45,6 +46,8 @@ pub(crate) struct NodeHealth {
     pub(crate) is_repairing: bool,
     /// The number of pending client requests.
     pub(crate) requests_waiting: usize,
+    /// See [`raft_replica::driver::Driver::contradicted_members`].
+    pub(crate) contradicted: BTreeSet<NodeId>,
     /// The connections to other nodes.
     pub(crate) links: Vec<PeerLink>,
     pub(crate) status: Status,
@@ -133,6 +136,7 @@ impl<S: StateMachine> EventLoop<S> {
             disk_wait: self.driver.disk_wait(),
             is_repairing: self.driver.replica().is_repairing(),
             requests_waiting: self.outputs.requests.len() + self.inbox.channels.requests.len(),
+            contradicted: self.driver.contradicted_members(),
             links: self.outputs.peers.links(),
             status,
             store: self.store_gauges(),

@@ -50,6 +50,8 @@ pub(crate) struct MemoryBudget {
     disk_for_wal: AtomicU64,
     /// Likewise, [`MemoryReport::disk`].
     cluster_disk: AtomicU64,
+    /// [`MemoryReport::disk_node`], or 0.
+    cluster_disk_node: AtomicU64,
     pub(crate) gauge: MemoryGauge,
     /// Whether the node and its store account for all of the process's memory.
     owns_process: bool,
@@ -191,6 +193,11 @@ impl MemoryBudget {
         disk_budget(&self.cluster_disk).quota() <= get(&self.quota)
     }
 
+    /// The ID of the node whose disk limits the quota, or 0.
+    pub(crate) fn quota_disk_node(&self) -> u64 {
+        if self.is_quota_limited_by_disk() { get(&self.cluster_disk_node) } else { 0 }
+    }
+
     /// The current limit for each type of client buffer.
     pub(crate) fn buffer_bytes_max(&self) -> usize {
         usize::try_from(self.bytes() / BUFFER_DIVISOR).unwrap_or(usize::MAX)
@@ -222,6 +229,7 @@ impl MemoryBudget {
     pub(crate) fn record_turn(&self, report: &MemoryReport) {
         self.publish(&report.usage);
         set(&self.cluster_disk, report.disk.0);
+        set(&self.cluster_disk_node, report.disk_node.map_or(0, |id| id.0));
         self.replaces_state.store(report.replaces_state, Ordering::Relaxed);
         self.is_out_of_space.store(report.is_out_of_space, Ordering::Relaxed);
         self.gauge.record_turn(report);

@@ -32,6 +32,7 @@ impl Management {
             budget_bytes: budget.bytes(),
             data_bytes: budget.data(),
             quota_bytes: budget.quota(),
+            quota_disk_node: budget.quota_disk_node(),
             snapshot_needs_space: self.context.node.snapshot_worker.needs_space(),
             ..pb::GetMemoryResponse::default()
         }

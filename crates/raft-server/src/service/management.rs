@@ -191,6 +191,7 @@ impl Management {
             waiting_for: awaited_voters(health),
             readmissions: node.counters.readmissions.load(Ordering::Relaxed),
             set_aside: u64::try_from(set_aside).unwrap_or(u64::MAX),
+            contradicted: health.contradicted.iter().map(|id| id.0).collect(),
         }
     }
 

@@ -225,6 +225,7 @@ fn to_member_error(error: &RequestError) -> MemberError {
             MembershipRefusal::TooMany => MemberError::TooMany,
             MembershipRefusal::Unreachable => MemberError::Unhealthy,
             MembershipRefusal::Behind { .. } => MemberError::NotInSync,
+            MembershipRefusal::Disqualified { .. } => MemberError::DiskTooSmall,
             MembershipRefusal::TooEarly
             | MembershipRefusal::InProgress
             | MembershipRefusal::Changed => MemberError::NoLeader,

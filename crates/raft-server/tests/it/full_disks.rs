@@ -1,5 +1,7 @@
 //! What clients see if a node's disk is full, or is too small for their data.
 
+use std::time::Duration;
+
 use futures_util::stream::{self, StreamExt as _};
 use raft_api::etcd::kv_client::KvClient;
 use raft_api::etcd::lock_client::LockClient;
@@ -12,6 +14,8 @@ use raft_api::etcd::{
 use raft_api::pb::cluster_rpc_client::ClusterRpcClient;
 use raft_api::pb::{self, DiskSpace};
 use test_support::{Cluster, TIME_LIMIT, connect, text, until};
+use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
+use tokio::net::TcpStream;
 use tokio::task::JoinSet;
 use tokio::time::timeout;
 use tonic::transport::Channel;
@@ -198,6 +202,40 @@ async fn backups_leave_the_space_that_the_node_needs() {
     put(dial(&cluster, 1).await, "another key".to_owned()).await.unwrap();
 }
 
+/// The example in the deployment guide, at 1/32 of its size.
+#[tokio::test]
+#[ignore = "long: scripts/check runs it"]
+async fn the_sizes_in_the_guide_hold_the_data_and_the_default_backups() {
+    const DATA_BYTES: u64 = (1 << 30) / 32;
+    let mut cluster = Cluster::with(1, "  memory: 64MiB\n  history: 2MiB\n");
+    let Some(_disk) = SmallDisk::mount(&cluster.path("data"), "size=640m") else { return };
+    cluster.start_all();
+    cluster.put("first", b"value").await;
+    let quota = cluster.memory(1).await.quota_bytes;
+    assert!(DATA_BYTES / 4 * 5 < quota, "{quota}");
+    let channel = dial(&cluster, 1).await;
+    let keys = DATA_BYTES / 100_000;
+    for key in 0..keys {
+        put(channel.clone(), format!("key {key}")).await.unwrap();
+    }
+
+    let dir = cluster.path("data/backups");
+    std::fs::create_dir(&dir).unwrap();
+    for _night in 0..9 {
+        for key in 0..keys / 8 {
+            put(channel.clone(), format!("key {key}")).await.unwrap();
+        }
+        let output = cluster.run_client(&["backup", "data/backups", "--keep", "7"]);
+        assert!(output.status.success() && !text(&output.stderr).contains("warning"), "{output:?}");
+    }
+    assert_eq!(std::fs::read_dir(&dir).unwrap().count(), 7);
+    // A new process measures the free space exactly.
+    cluster.kill(1);
+    cluster.start(1);
+    cluster.put("first", b"again").await;
+    assert_eq!(cluster.memory(1).await.quota_bytes, quota);
+}
+
 #[tokio::test]
 async fn corrupt_files_make_room_for_the_data_but_quarantined_ones_stay() {
     let Some((cluster, _disks)) = start(1) else { return };
@@ -260,4 +298,41 @@ async fn the_smallest_disk_limits_the_quota() {
     }
     let alarms = MaintenanceClient::new(channel).alarm(AlarmRequest::default()).await.unwrap();
     assert_eq!(alarms.get_ref().alarms.len(), 1);
+    let status = text(&cluster.run_client(&["status"]).stdout);
+    assert!(status.contains("quota that the disk of n3 allows"), "{status}");
+    let memory = text(&cluster.run_client(&["status", "--memory"]).stderr);
+    assert!(memory.contains("the disk of n3 limits the cluster's quota to 5"), "{memory}");
+}
+
+/// Whether the node completes the HTTP/2 handshake, for which etcdctl waits.
+async fn accepts_etcdctl(cluster: &Cluster, id: u64) -> bool {
+    const PREFACE_AND_SETTINGS: &[u8] = b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n\0\0\0\x04\0\0\0\0\0";
+    let mut socket = TcpStream::connect(cluster.client_address(id)).await.unwrap();
+    socket.write_all(PREFACE_AND_SETTINGS).await.unwrap();
+    timeout(Duration::from_secs(1), socket.read_u8()).await.is_ok_and(|byte| byte.is_ok())
+}
+
+#[tokio::test]
+async fn a_replacement_whose_disk_is_too_small_neither_votes_nor_passes_a_health_check() {
+    let mut cluster = Cluster::started(3);
+    cluster.put("first", b"value").await;
+    for key in 0..60 {
+        cluster.put(&format!("key {key}"), &vec![7; 100_000]).await;
+    }
+    cluster.kill(3);
+    std::fs::remove_dir_all(cluster.data_dir(3)).unwrap();
+    let Some(_disk) = SmallDisk::mount(&cluster.data_dir(3), "size=32m") else { return };
+    cluster.start(3);
+    until("n3 to catch up", async || cluster.status(3).await.keys == 61).await;
+
+    let refusal = text(&cluster.run_client(&["set-config", "--promote", "3"]).stderr);
+    assert!(refusal.contains("the disk of n3 would lower the quota below the data"), "{refusal}");
+    let status = text(&cluster.run_client(&["status"]).stdout);
+    assert!(status.contains("n3 exceeds its quota"), "{status}");
+    assert!(!accepts_etcdctl(&cluster, 3).await);
+    cluster.put("another key", b"value").await;
+
+    assert!(cluster.run_client(&["del", "--prefix", "key "]).status.success());
+    until("the promotion", async || accepts_etcdctl(&cluster, 3).await).await;
+    assert_eq!(health(&cluster, 3).await, ServingStatus::Serving);
 }

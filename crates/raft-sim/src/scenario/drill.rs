@@ -50,6 +50,7 @@ pub(crate) enum Drill {
     FreedQuota,
     SickFollower,
     SmallDisks,
+    SmallWal,
     CrowdedMinority,
     SmallReplacement,
     LostReserve,
@@ -97,6 +98,7 @@ impl Drill {
         Self::FreedQuota,
         Self::SickFollower,
         Self::SmallDisks,
+        Self::SmallWal,
         Self::CrowdedMinority,
         Self::SmallReplacement,
         Self::LostReserve,
@@ -168,7 +170,7 @@ impl Drill {
                 scenario.template.core.trailing_entries = rng.pick(&[0, 0, 100]);
                 scenario.learners = rng.pick(&[0, 2]);
             }
-            Self::SmallDisks | Self::LostReserve => {
+            Self::SmallDisks | Self::SmallWal | Self::LostReserve => {
                 scenario.nodes = rng.pick(&[1, 3]);
                 scenario.template.segment_bytes = SMALL_DISK.segment_bytes_max();
                 scenario.template.snapshot_bytes = SMALL_DISK.0;

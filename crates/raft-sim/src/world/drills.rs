@@ -71,6 +71,7 @@ fn script(drill: Drill) -> (&'static str, Script) {
         Drill::FreedQuota => ("a rejection is linearizable", distance::freed_quota),
         Drill::SickFollower => ("a sick node blocks no client", disk_space::sick_follower),
         Drill::SmallDisks => ("a full store can shrink", disk_space::small_disks),
+        Drill::SmallWal => ("the log fits on its disk", disk_space::small_wal),
         Drill::CrowdedMinority => ("a sick node blocks no client", disk_space::crowded_minority),
         Drill::SmallReplacement => ("a repair keeps the quota", disk_space::small_replacement),
         Drill::LostReserve => ("a full store can shrink", disk_space::lost_reserve),

@@ -312,6 +312,7 @@ impl World {
                 | MembershipRefusal::TooMany
                 | MembershipRefusal::TooEarly
                 | MembershipRefusal::InProgress
+                | MembershipRefusal::Disqualified { .. }
                 | MembershipRefusal::Changed => Mark::ChangeRefused,
             }),
             (Outcome::Refused(Refused::Transfer(_)), _) => marks.hit(Mark::TransferRefused),

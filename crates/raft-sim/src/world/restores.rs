@@ -13,7 +13,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use raft_core::{Index, NodeId, RoleName, Token};
 use raft_kv::{Answer, Command, Query};
 use raft_replica::driver::Operation;
-use raft_replica::{Consistency, Outcome, RequestKind};
+use raft_replica::{Consistency, Outcome, Replica, RequestKind};
 
 use super::World;
 use crate::agenda::{Event, Party};
@@ -181,7 +181,7 @@ impl World {
 
     /// Whether there is a leader, and all its members follow it and are not in doubt.
     fn are_all_serving(&self) -> bool {
-        let node = |id| self.hosts.get(&id).and_then(Host::replica).map(|replica| replica.node());
+        let node = |id| self.hosts.get(&id).and_then(Host::replica).map(Replica::node);
         self.leader().and_then(node).is_some_and(|leader| {
             leader.membership().members().into_iter().map(node).all(|member| {
                 member.is_some_and(|it| it.leader() == Some(leader.id()) && !it.is_in_doubt())

@@ -143,6 +143,10 @@ pub(super) fn failed(error: ChangeError, differences: &[Difference]) -> Failure 
                     "`raft-client status` shows which nodes are down. Start those that should \
                      remain members, or remove the lost ones. --force skips this check"
                 }
+                Refused::DiskTooSmall => {
+                    "give the node a disk of six times the data, or delete keys, and run the same \
+                     command again. --force skips this check"
+                }
                 Refused::Behind => {
                     "check that the node is running with --join, and run the same command again \
                      to continue"

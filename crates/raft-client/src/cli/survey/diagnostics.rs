@@ -87,6 +87,7 @@ impl<'a> MemberReports<'a> {
     pub(super) fn problems(&self) -> Vec<ProblemText> {
         let mut problems = self.link_problems();
         problems.extend(self.0.keys().filter_map(|&node| self.corruption_problem(node)));
+        problems.extend(self.contradiction_problems());
         for (&node, response) in &self.0 {
             let text = match response {
                 Ok(report) if report.is_disk_stalled => Problem::DiskStalled { node }.to_string(),
@@ -102,6 +103,20 @@ impl<'a> MemberReports<'a> {
             problems.push(ProblemText { node: Some(node), text });
         }
         problems
+    }
+
+    /// The members that have exited because they are ahead of a leader, and have not returned.
+    fn contradiction_problems(&self) -> impl Iterator<Item = ProblemText> {
+        let reports = self.0.keys().filter_map(|&node| self.report(node));
+        let nodes: BTreeSet<u64> = reports.flat_map(|it| it.contradicted.iter().copied()).collect();
+        nodes.into_iter().filter(|node| self.report(*node).is_none()).map(|node| {
+            let text = format!(
+                "n{node} has exited, because it is ahead of the leader, as after a restore of the \
+                 voters. It may have the only copy of acknowledged writes: to keep them, run \
+                 `raft-server recover` on it. To rejoin without them, move its data directory away"
+            );
+            ProblemText { node: Some(node), text }
+        })
     }
 
     /// The problem if a node has repeatedly found corrupt files.

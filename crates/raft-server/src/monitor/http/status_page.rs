@@ -55,6 +55,7 @@ pub(super) async fn status_page(instruments: &Instruments, health: &NodeHealth) 
             "requests": memory.request_bytes,
             "data": memory.data_bytes,
             "quota": memory.quota_bytes,
+            "quota_disk_node": Some(memory.quota_disk_node).filter(|&id| id != 0),
             "snapshot_needs_space": memory.snapshot_needs_space,
         },
         "cluster_id": cluster_id.filter(|&id| id != 0).map(|id| format!("{id:016x}")),

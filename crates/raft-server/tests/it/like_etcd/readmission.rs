@@ -1,7 +1,9 @@
 //! Members with etcd's flags return under their old IDs after they have lost their data.
 
 use std::fs;
+use std::path::{Path, PathBuf};
 use std::process::Command;
+use std::time::Duration;
 
 use raft_admin::start::{quarantine, set_aside};
 use test_support::{Cluster, until};
@@ -64,29 +66,64 @@ async fn added_member_without_its_identity_is_readmitted() {
     assert_eq!(set_aside::count(&dir), 1);
 }
 
-/// The directory dates from when the member was alone, so it knows no peer.
-#[tokio::test]
-async fn quarantined_first_member_asks_the_peers_that_dial_it() {
+fn first(cluster: &Cluster) -> Command {
+    restarted_member(raft_server(), cluster, 1)
+}
+
+fn copy_directory(from: &Path, to: &Path) {
+    assert!(Command::new("cp").arg("-a").args([from, to]).status().unwrap().success());
+}
+
+/// Three voters with the value `old`, and a copy of the first from when it was alone.
+async fn grown_with_a_stale_copy() -> (Cluster, PathBuf) {
     let mut cluster = Cluster::new(3);
-    let first = |cluster: &Cluster| restarted_member(raft_server(), cluster, 1);
     cluster.run(1, first(&cluster));
     put(&cluster, 1, "stale").await;
     cluster.stop(1);
-    let dir = cluster.data_dir(1);
     let copy = cluster.path("copy");
-    assert!(Command::new("cp").arg("-a").args([&dir, &copy]).status().unwrap().success());
+    copy_directory(&cluster.data_dir(1), &copy);
     cluster.run(1, first(&cluster));
     put(&cluster, 1, "old").await;
     for slot in [2, 3] {
         super::members::join(&mut cluster, 1, slot, false).await;
     }
-    let ids = await_voters(&cluster, 1, &[1, 2, 3]).await;
+    await_voters(&cluster, 1, &[1, 2, 3]).await;
+    (cluster, copy)
+}
 
+fn restore_first_member(cluster: &mut Cluster, copy: &Path) {
     cluster.kill(1);
-    fs::remove_dir_all(&dir).unwrap();
-    fs::rename(copy, &dir).unwrap();
-    quarantine::mark(&dir.join("raft"), "a second leader").unwrap();
+    fs::remove_dir_all(cluster.data_dir(1)).unwrap();
+    copy_directory(copy, &cluster.data_dir(1));
     cluster.clear_log(1);
+}
+
+/// With the third member down, the second has no leader that would reach the copy first.
+#[tokio::test]
+async fn restored_first_member_consults_the_peers_that_dial_it() {
+    let (mut cluster, copy) = grown_with_a_stale_copy().await;
+    assert_eq!(get(&cluster, 2).await, "old");
+    cluster.kill(3);
+    // On a busy machine, the peer can dial too late.
+    let has_not_elected_itself = async || {
+        restore_first_member(&mut cluster, &copy);
+        cluster.run(1, first(&cluster));
+        cluster.wait_for_log(1, "starting election");
+        tokio::time::sleep(Duration::from_millis(500)).await;
+        !cluster.log(1).contains("became the leader")
+    };
+    until("a start without a second cluster", has_not_elected_itself).await;
+    cluster.run(3, restarted_member(raft_server(), &cluster, 3));
+    assert_eq!(get(&cluster, 1).await, "old");
+}
+
+/// The directory dates from when the member was alone, so it knows no peer.
+#[tokio::test]
+async fn quarantined_first_member_asks_the_peers_that_dial_it() {
+    let (mut cluster, copy) = grown_with_a_stale_copy().await;
+    let ids = await_voters(&cluster, 1, &[1, 2, 3]).await;
+    restore_first_member(&mut cluster, &copy);
+    quarantine::mark(&cluster.data_dir(1).join("raft"), "a second leader").unwrap();
     // On a busy machine, the peers can dial too late. A service manager then retries.
     let has_set_aside = async || {
         if cluster.running().all(|slot| slot != 1) || cluster.has_ended(1).is_some() {

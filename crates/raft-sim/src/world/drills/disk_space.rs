@@ -2,12 +2,13 @@
 
 use std::ops::Range;
 
-use raft_core::NodeId;
+use raft_core::{MembershipRefusal, NodeId};
 use raft_kv::Command;
 use raft_replica::driver::{RECOVERY_TIME, STALL_THRESHOLD, Trouble, Write};
 use raft_replica::{Consistency, DiskBudget, DiskShare, Outcome, Refused, RequestKind};
 
 use super::{COMMIT_US, Checked, Cluster, MS, SECOND, get, micros, put};
+use crate::client::Ask;
 use crate::scenario::drill::SMALL_DISK;
 use crate::sometimes::Mark;
 
@@ -56,10 +57,6 @@ pub(super) fn small_disks(cluster: &mut Cluster<'_>) -> Checked {
         // The first segment and its spare exist already.
         host.disk().limit(Some(SMALL_DISK.0 - 2 * SMALL_DISK.segment_bytes_max()));
     }
-    let count_full = |cluster: &Cluster<'_>| {
-        let sometimes = &cluster.world.env.witness.sometimes;
-        sometimes.count(Mark::DiskFull) + sometimes.count(Mark::NoSpaceForSnapshot)
-    };
     let before = count_full(cluster);
 
     // The followers report their disks in their next turn.
@@ -82,6 +79,26 @@ pub(super) fn small_disks(cluster: &mut Cluster<'_>) -> Checked {
     let write = cluster.send(cluster.leader, put(size));
     cluster.expect_success(write, SECOND)?;
     cluster.ensure(count_full(cluster) == before, "a node has filled its own disk")
+}
+
+/// The WAL has a small disk of its own. Overwrites of twice its size do not fill it.
+pub(super) fn small_wal(cluster: &mut Cluster<'_>) -> Checked {
+    for host in cluster.world.hosts.values_mut() {
+        host.set_disk_share(DiskShare { wal: SMALL_DISK, ..DiskShare::UNLIMITED });
+        host.disk().limit(Some(SMALL_DISK.0 - 2 * SMALL_DISK.segment_bytes_max()));
+    }
+    let before = count_full(cluster);
+    for _ in 0..2 * SMALL_DISK.0 / VALUE_BYTES as u64 {
+        let overwrite = cluster.send(cluster.leader, put(VALUE_BYTES));
+        cluster.expect_success(overwrite, SECOND)?;
+    }
+    cluster.ensure(count_full(cluster) == before, "a node has filled its own disk")
+}
+
+/// How often a node has run out of space.
+fn count_full(cluster: &Cluster<'_>) -> u64 {
+    let sometimes = &cluster.world.env.witness.sometimes;
+    sometimes.count(Mark::DiskFull) + sometimes.count(Mark::NoSpaceForSnapshot)
 }
 
 /// Other files take most of one voter's disk. That lowers the quota only while the cluster cannot
@@ -117,6 +134,12 @@ pub(super) fn small_replacement(cluster: &mut Cluster<'_>) -> Checked {
     cluster.sleep(3 * SECOND)?;
     let is_voter = cluster.node(cluster.leader).membership().is_voter(small);
     cluster.ensure(!is_voter, &format!("{small} votes, although its disk is too small"))?;
+    let mut target = cluster.node(cluster.leader).membership().clone();
+    target.learners.remove(&small);
+    target.voters.insert(small);
+    let promotion = cluster.world.probe(cluster.leader, Ask::Change(target, None, false), 0);
+    let refusal = Refused::Membership(MembershipRefusal::Disqualified { id: small });
+    cluster.expect_rejection(promotion, SECOND, refusal)?;
     let write = cluster.send(cluster.leader, put(sizes.end));
     cluster.expect_success(write, SECOND)?;
 
