@@ -12,6 +12,12 @@
     mod codec;
     mod deliberate_bug;
 
+- file: crates/raft-sdk/src/lib.rs
+  find: mod attempt;
+  replace: |
+    mod attempt;
+    mod deliberate_bug;
+
 - file: crates/raft-replica/src/sessions.rs
   find: |
     /// Enables the size limits on the response cache.

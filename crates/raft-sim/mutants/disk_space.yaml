@@ -119,3 +119,27 @@
     - file: crates/raft-replica/src/replica/memory.rs
       find: let on_disk = self.memory.log_disk.log_bytes_max();
       replace: let on_disk = u64::MAX;
+
+- name: an operator promotes a node whose disk is too small
+  found_by:
+    - simulation
+  places:
+    - file: crates/raft-core/src/change.rs
+      find: must_wait && self.disqualified.contains(&id)
+      replace: must_wait && self.disqualified.len() > MEMBERS_MAX
+
+- name: files that were set aside count as the node's own
+  found_by:
+    - test raft-admin memory::disk::tests::files_that_were_set_aside_are_other_files
+  places:
+    - file: crates/raft-admin/src/memory/disk.rs
+      find: list_current(&RealDisk, dir)
+      replace: raft_replica::Disk::list(&RealDisk, dir)
+
+- name: the log ignores the size of its own disk
+  found_by:
+    - simulation
+  places:
+    - file: crates/raft-replica/src/driver/disk_sizes.rs
+      find: let log = own.min(limits.disk.wal);
+      replace: let log = own;

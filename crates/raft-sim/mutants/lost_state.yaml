@@ -184,3 +184,59 @@
     - file: crates/raft-core/src/incarnations.rs
       find: let committed = self.members.at(self.commit).member_id(id);
       replace: let committed = active.member_id(id);
+
+- name: a restored voter ignores the term of a learner that it does not know
+  found_by:
+    - script doubt/unknown_learner_is_in_a_later_term
+  places:
+    - file: crates/raft-core/src/doubt.rs
+      find: is_pre_candidate && message.term <= self.credible_term_max()
+      replace: is_pre_candidate && message.term == Term(0)
+
+- name: a learner offers its log only to a candidate that knows it
+  found_by:
+    - script doubt/learner_was_a_voter_on_another_disk
+  places:
+    - file: crates/raft-core/src/election.rs
+      find: is_eligible && !log_ok
+      replace: is_eligible && !log_ok && self.matches_incarnation(request.yours)
+
+- name: a consulted node must have the expected membership entry
+  found_by:
+    - test raft-sim regressions::plans::consulted_node_is_no_longer_a_member
+  places:
+    - file: crates/raft-core/src/election.rs
+      find: vote_request.yours = LogId::new(self.next_term(), Index(0));
+      replace: vote_request.yours = vote_request.yours.min(LogId::new(self.next_term(), Index(0)));
+
+- name: a follower ignores a check that it has passed
+  found_by:
+    - test raft-replica check::a_check_below_the_commit_index_makes_a_follower_ask_for_a_read_index
+  places:
+    - file: crates/raft-replica/src/replica/checks.rs
+      find: if index < self.node.commit_index() {
+      replace: if false {
+
+- name: empty nodes are a cluster
+  found_by:
+    - test raft-sdk identity::tests::empty_nodes_are_no_cluster
+  places:
+    - file: crates/raft-sdk/src/identity.rs
+      find: node.has_cluster() && !node.is_empty
+      replace: node.has_cluster()
+
+- name: a copy that reuses the inodes goes undetected
+  found_by:
+    - test raft-admin start::origin::tests::handles_replace_missing_creation_times
+  places:
+    - file: crates/raft-admin/src/start/origin.rs
+      find: differs("origin_handle") || differs("wal_handle")
+      replace: 'false'
+
+- name: a restore adds a constant to the revision
+  found_by:
+    - test raft-replica revision_bump::tests::later_restore_starts_above_an_earlier_one_whatever_the_backup
+  places:
+    - file: crates/raft-replica/src/revision_bump.rs
+      find: .map_or(FIXED_BUMP, |ticks| ticks - revision)
+      replace: .map_or(FIXED_BUMP, |_| FIXED_BUMP)

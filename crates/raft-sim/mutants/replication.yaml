@@ -190,3 +190,11 @@
     - file: crates/raft-core/src/replication.rs
       find: self.config.inflight_messages_max <= inflight.len()
       replace: self.config.inflight_messages_max.min(8) <= inflight.len()
+
+- name: a follower ignores a probe for an older snapshot
+  found_by:
+    - test raft-sim regressions::plans::leader_falls_back_to_an_older_snapshot
+  places:
+    - file: crates/raft-core/src/snapshot.rs
+      find: '!data.is_empty() && follower.incoming'
+      replace: follower.incoming

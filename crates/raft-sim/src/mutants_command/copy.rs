@@ -12,7 +12,8 @@ use super::choices::{replace, with_choices};
 
 /// The crates that receive the `deliberate_bug` module, which selects the mutant. All other mutated
 /// crates use the one in raft-core.
-const SWITCHES: [&str; 2] = ["crates/raft-core/src/", "crates/raft-kv/src/"];
+const SWITCHES: [&str; 3] =
+    ["crates/raft-core/src/", "crates/raft-kv/src/", "crates/raft-sdk/src/"];
 
 /// A copy of the source tree.
 pub(crate) struct Copy {
