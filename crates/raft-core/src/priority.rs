@@ -166,6 +166,8 @@ impl Node {
     /// Starts a transfer if a voter with a higher priority has been healthy for long enough.
     pub(crate) fn make_way_if_outranked(&mut self) {
         let mut best = None;
+        // The highest priority that is about to qualify. Waiting for it saves a transfer.
+        let mut imminent = 0;
         for (id, voter) in self.outranking_voters() {
             let Role::Leader(leader) = &self.role else { return };
             let is_healthy = leader.transfer.is_none()
@@ -178,6 +180,11 @@ impl Node {
             // An older announcement may be from a former process with another priority.
             if has_settled && since <= voter.heard_at {
                 best = best.max(Some((self.priority_of(id), id)));
+            } else if voter.penalty.is_zero()
+                && SETTLE_TIME
+                    <= self.now.since(since).saturating_add(self.config.heartbeat.saturating_mul(2))
+            {
+                imminent = imminent.max(self.priority_of(id));
             }
         }
         let Role::Leader(leader) = &self.role else { return };
@@ -185,6 +192,7 @@ impl Node {
         let is_changing = leader.change.is_some() || self.members.active().is_joint();
         if let Some((priority, to)) = best
             && self.config.priority < priority
+            && imminent <= priority
             && !is_changing
         {
             self.record_leader(to);
