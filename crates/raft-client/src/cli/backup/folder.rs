@@ -62,7 +62,9 @@ fn named_as_backups(dir: &Path, cluster: &str) -> io::Result<Vec<PathBuf>> {
     let mut paths = Vec::new();
     for entry in fs::read_dir(dir)? {
         let entry = entry?;
-        if entry.file_name().to_str().is_some_and(|name| is_backup_name(name, cluster)) {
+        if entry.file_name().to_str().is_some_and(|name| is_backup_name(name, cluster))
+            && entry.file_type()?.is_file()
+        {
             paths.push(entry.path());
         }
     }
