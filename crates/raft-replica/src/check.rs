@@ -54,6 +54,9 @@ pub(crate) enum Standing {
 #[derive(Debug)]
 pub(crate) struct Checks {
     pub(crate) standing: Standing,
+    /// Whether the replica has started on a copy in which it is the only voter. It may have led a
+    /// cluster of its own since.
+    pub(crate) may_have_split_off: bool,
     /// The announced indexes that this replica has yet to apply.
     due: BTreeSet<Index>,
     /// The fingerprints at each index, including this replica's.
@@ -64,7 +67,21 @@ pub(crate) struct Checks {
 
 impl Checks {
     pub(crate) fn new(standing: Standing) -> Self {
-        Self { standing, due: BTreeSet::new(), reports: BTreeMap::new(), last_matched: Index(0) }
+        Self {
+            standing,
+            may_have_split_off: false,
+            due: BTreeSet::new(),
+            reports: BTreeMap::new(),
+            last_matched: Index(0),
+        }
+    }
+
+    /// Notes that another node leads. Earlier checks may have compared this replica with itself.
+    pub(crate) fn on_other_leader(&mut self) {
+        if std::mem::take(&mut self.may_have_split_off) {
+            self.standing = Standing::Unverified(None);
+            self.last_matched = Index(0);
+        }
     }
 
     pub(crate) fn last_matched(&self) -> Index {

@@ -38,8 +38,8 @@ use bytes::Bytes;
 use raft_core::pack::BytesArena;
 use raft_core::record::Recorded;
 use raft_core::{
-    Apply, CommitAnnouncer, Effects, Event, Extension, Index, Input, Instant, MembershipChange,
-    Message, Node, NodeId, Persist, Refusal, SnapshotMeta, Term, Token,
+    Apply, CommitAnnouncer, Effects, Event, Extension, Index, Input, Instant, LogId,
+    MembershipChange, Message, Node, NodeId, Persist, Refusal, SnapshotMeta, Term, Token,
 };
 
 use self::audit::Audit;
@@ -126,6 +126,8 @@ pub struct Replica<S: StateMachine> {
     checks: Checks,
     check_schedule: CheckSchedule,
     halt: Option<Halt>,
+    /// See [`Replica::recall_commit`].
+    former_commit: Option<LogId>,
     random: Random,
     log_time: LogTime,
     /// The leader's summary of its unapplied entries.
@@ -180,6 +182,7 @@ impl<S: StateMachine> Replica<S> {
             checks: checks::initial_checks(&node),
             check_schedule: CheckSchedule::default(),
             halt: None,
+            former_commit: None,
             node,
             state,
             policy,

@@ -63,6 +63,7 @@ use crate::latency::{StdInstant, WriteLatency};
 use crate::memory::budget::MemoryBudget;
 use crate::process::clock::Clock;
 use crate::storage::Completion;
+use crate::storage::origin::OriginKeeper;
 use crate::storage::queue::Queue;
 use crate::storage::writer::JobTimes;
 use crate::storage::{snapshots, writer};
@@ -136,6 +137,7 @@ pub(crate) struct Outputs<S: StateMachine> {
     pub(crate) address_book: Arc<SharedAddressBook>,
     pub(crate) identity: Arc<ClusterIdentity>,
     pub(crate) stages: Arc<WriteLatency>,
+    pub(crate) origin: Arc<OriginKeeper>,
 }
 
 /// The event that woke the loop.
@@ -370,6 +372,7 @@ impl<S: StateMachine> EventLoop<S> {
         if replica.halt().is_some() {
             return;
         }
+        self.outputs.origin.set_committed(replica.durable_commit());
         self.trace.take_if(|trace| trace.ends_at < self.driver.replica_time(now));
         if let Some(trace) = &mut self.trace {
             trace.record_turn(replica.node(), &events);

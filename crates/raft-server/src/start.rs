@@ -198,7 +198,7 @@ async fn run_once<S: StateMachine + Default>(
     checks::check_no_duplicate(&me, node, opened.replica.node().membership()).await?;
     // The fault-injecting disk has its own view of the directory.
     if options.debug_faults.is_none() {
-        record_origin(node);
+        record_origin(node, opened.replica.durable_commit());
     }
     if is_copy {
         log_copy(node);

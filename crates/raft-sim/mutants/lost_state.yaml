@@ -240,3 +240,11 @@
     - file: crates/raft-replica/src/revision_bump.rs
       find: .map_or(FIXED_BUMP, |ticks| ticks - revision)
       replace: .map_or(FIXED_BUMP, |_| FIXED_BUMP)
+
+- name: a restarted member forgets what is committed
+  found_by:
+    - test raft-replica check::a_restarted_replica_halts_before_it_truncates_a_committed_entry
+  places:
+    - file: crates/raft-replica/src/replica/checks.rs
+      find: self.node.id_at(id.index) == Some(id)
+      replace: self.node.id_at(id.index).is_none()

@@ -21,7 +21,9 @@ use std::collections::BTreeSet;
 use std::path::Path;
 use std::sync::Arc;
 
-use raft_core::{ClusterId, Incarnation, Index, Instant, Membership, Node, NodeId, RoleName, Term};
+use raft_core::{
+    ClusterId, Incarnation, Index, Instant, LogId, Membership, Node, NodeId, RoleName, Term,
+};
 use raft_replica::{Disk, DiskShare, Opened, Replica, open_at_format_version};
 
 use crate::agenda::{Arrival, Env, Event, Life, Party, Sender};
@@ -93,6 +95,8 @@ pub struct Host {
     disk_incarnation: Option<Incarnation>,
     /// Whether the next start detects that the directory is a copy.
     is_copy: bool,
+    /// The committed entry that the next process recalls.
+    committed: LogId,
     /// The backups of the current disk, oldest first.
     backups: Vec<Backup>,
     /// The nodes in the cluster file, unless the operator keeps it up to date.
@@ -158,6 +162,7 @@ impl Host {
             refuses_to_start: false,
             disk_incarnation: None,
             is_copy: false,
+            committed: LogId::ZERO,
             backups: Vec::new(),
             listed_nodes: None,
             is_on: is_initial_member,
@@ -267,6 +272,7 @@ impl Host {
         ) {
             Ok(mut opened) => {
                 opened.replica.free_state_before_loading(empty);
+                opened.replica.recall_commit(self.committed);
                 self.limit_history(&env.scenario, &mut opened.replica);
                 opened
             }

@@ -4,7 +4,7 @@ use std::sync::mpsc::{self, RecvTimeoutError};
 use std::time::Duration;
 
 use raft_config::NodeConfig;
-use raft_core::NodeId;
+use raft_core::{LogId, NodeId};
 use raft_replica::{Cut, OpenReport};
 
 use super::origin;
@@ -36,7 +36,7 @@ pub fn log_copy(node: &NodeConfig) {
 
 /// Makes the files private, and writes `ORIGIN`. The directory is then no longer known as a copy,
 /// so the node's doubt must be durable first.
-pub fn record_origin(node: &NodeConfig) {
+pub fn record_origin(node: &NodeConfig, committed: LogId) {
     let id = node.id;
     let data_dir = node.data_dir.display();
     // Copy detection may rely on ctime, which chmod updates. Modes must therefore change after
@@ -44,7 +44,7 @@ pub fn record_origin(node: &NodeConfig) {
     if let Err((path, error)) = private_files::restrict(&node.data_dir) {
         tracing::warn!(node = %id, path = %path.display(), %error, "could not restrict file permissions");
     }
-    if let Err(error) = origin::record(&node.data_dir) {
+    if let Err(error) = origin::record(&node.data_dir, committed) {
         tracing::debug!(node = %id, %data_dir, %error, "could not write the ORIGIN file");
     }
     if !origin::can_detect_copies(&node.data_dir) {

@@ -8,6 +8,8 @@
 //! starts or stops, and every few seconds while it writes. An earlier fingerprint then no longer
 //! matches that file.
 //!
+//! The file also names an entry that the node knows to be committed, because the WAL does not.
+//!
 //! Copies of a whole file system cannot be detected, nor can copies without an `ORIGIN`.
 
 use std::fs;
@@ -16,6 +18,7 @@ use std::os::unix::fs::{MetadataExt as _, OpenOptionsExt as _};
 use std::path::Path;
 use std::time::UNIX_EPOCH;
 
+use raft_core::{Index, LogId, Term};
 use serde_json::{Value, json};
 
 use super::file_handle::file_handle;
@@ -59,8 +62,14 @@ pub(super) fn can_detect_copies(data_dir: &Path) -> bool {
     created_ns(data_dir).is_some() || file_handle(data_dir).is_some()
 }
 
+/// The entry that the last [`record`] has named as committed.
+pub fn committed(data_dir: &Path) -> Option<LogId> {
+    let stored: Value = serde_json::from_slice(&fs::read(data_dir.join(FILE)).ok()?).ok()?;
+    Some(LogId::new(Term(stored["commit_term"].as_u64()?), Index(stored["commit"].as_u64()?)))
+}
+
 /// Records that a node is using this directory, or has just stopped using it.
-pub fn record(data_dir: &Path) -> io::Result<()> {
+pub fn record(data_dir: &Path, committed: LogId) -> io::Result<()> {
     let next = data_dir.join(NEXT_FILE);
     let write = || {
         let mut file = fs::File::options()
@@ -69,7 +78,10 @@ pub fn record(data_dir: &Path) -> io::Result<()> {
             .truncate(true)
             .mode(FILE_MODE)
             .open(&next)?;
-        writeln!(file, "{}", fingerprint(data_dir, &next)?)?;
+        let mut content = fingerprint(data_dir, &next)?;
+        content["commit"] = committed.index.0.into();
+        content["commit_term"] = committed.term.0.into();
+        writeln!(file, "{content}")?;
         file.sync_data()?;
         fs::rename(&next, data_dir.join(FILE))
     };

@@ -195,6 +195,19 @@ async fn learner_that_is_ahead_exits_and_keeps_its_data() {
     assert!(joiners.cluster.data_dir(2).join("IDENTITY").exists());
 }
 
+/// The WAL has no commit index, so the later write looks like any uncommitted entry.
+#[tokio::test]
+async fn restarted_learner_that_is_ahead_truncates_nothing() {
+    let mut joiners = start(&["", "role: learner"], &[1, 2], &[]);
+    restore_voter_without_a_write(&mut joiners).await;
+    joiners.cluster.stop(2);
+    joiners.start_with(1, "1.yaml", &[]);
+    joiners.succeeds("-f 1.yaml put key new");
+    joiners.start_with(2, "goal.yaml", &[]);
+    assert_eq!(joiners.cluster.ended(2).await.code(), Some(1));
+    joiners.cluster.wait_for_log(2, "may have the only copy of acknowledged writes");
+}
+
 #[tokio::test]
 async fn add_honours_the_role_in_the_file_and_status_reports_a_different_one() {
     let mut joiners = start(&[""], &[1], &[]);

@@ -44,8 +44,12 @@ pub(super) struct CheckSchedule {
 /// The checks of a replica that has just started. An empty one gets its state from the leader, and
 /// a sole voter has nobody to compare with.
 pub(super) fn initial_checks(node: &Node) -> Checks {
-    let is_trusted = node.last() == LogId::ZERO || node.is_quorum(|id| id == node.id());
-    Checks::new(if is_trusted { Standing::Trusted } else { Standing::Unverified(None) })
+    let is_alone = node.is_quorum(|id| id == node.id());
+    let is_trusted = node.last() == LogId::ZERO || is_alone;
+    let mut checks =
+        Checks::new(if is_trusted { Standing::Trusted } else { Standing::Unverified(None) });
+    checks.may_have_split_off = is_alone && node.is_in_doubt() && !node.is_bootstrapping();
+    checks
 }
 
 impl<S: StateMachine> Replica<S> {
@@ -76,6 +80,9 @@ impl<S: StateMachine> Replica<S> {
         let now = self.node.now();
         let last = self.node.last().index;
         let is_leader = leader == self.node.id();
+        if !is_leader {
+            self.checks.on_other_leader();
+        }
         let schedule = &self.check_schedule;
         let interval = match self.checks.standing {
             _ if schedule.is_requested => Duration::ZERO,
@@ -171,8 +178,28 @@ impl<S: StateMachine> Replica<S> {
         }
     }
 
-    /// Halts if the core has seen proof that the cluster has two histories.
+    /// The last durable entry that this replica knows to be committed.
+    pub fn durable_commit(&self) -> LogId {
+        let index = self.node.commit_index().min(self.node.durable_index());
+        self.node.id_at(index).max(self.former_commit).unwrap_or_default()
+    }
+
+    /// Passes on the [`Replica::durable_commit`] of an earlier process. The WAL lacks it, so a
+    /// restored leader could otherwise overwrite the only copy of committed entries.
+    pub fn recall_commit(&mut self, id: LogId) {
+        self.former_commit = Some(id).filter(|&id| self.node.id_at(id.index) == Some(id));
+    }
+
+    /// Halts if the core has seen proof that the cluster has two histories, or is about to drop an
+    /// entry that was committed before the restart.
     pub(super) fn halt_on_contradiction(&mut self, events: &[Event]) {
+        self.former_commit.take_if(|id| id.index < self.node.first_index());
+        if self.former_commit.is_some_and(|id| self.node.id_at(id.index) != Some(id)) {
+            let by = self.node.leader().unwrap_or(self.node.id());
+            self.halt.get_or_insert(Halt::Contradicted { by });
+        }
+        // From here on, the core protects the entry.
+        self.former_commit.take_if(|id| id.index <= self.node.commit_index());
         for event in events {
             if let Event::Dropped { from, reason: DropReason::Contradiction } = event {
                 self.halt.get_or_insert(Halt::Contradicted { by: *from });

@@ -139,6 +139,34 @@ fn a_check_below_the_commit_index_makes_a_follower_ask_for_a_read_index() {
     }
 }
 
+/// Two nodes return to earlier disks, and elect a leader whose log conflicts with the third's.
+#[test]
+fn a_restarted_replica_halts_before_it_truncates_a_committed_entry() {
+    let mut cluster = Cluster::new(&[]);
+    cluster.elect(1);
+    cluster.pass(BUSY_CHECK);
+    let backups = [1, 2].map(|id| cluster.disks[&NodeId(id)].copy());
+    cluster.write_all(1, 3);
+    cluster.pass(BUSY_CHECK);
+    let committed = cluster.replica(3).durable_commit();
+    assert_eq!(committed, cluster.replica(1).node().last());
+
+    cluster.stop(3);
+    for (id, backup) in (1..).zip(backups) {
+        cluster.stop(id);
+        cluster.disks.insert(NodeId(id), backup);
+        cluster.start(id);
+    }
+    cluster.leader();
+    cluster.start(3);
+    cluster.processes.get_mut(&NodeId(3)).unwrap().replica.recall_commit(committed);
+    cluster.pass(BUSY_CHECK);
+    assert_matches!(cluster.replica(3).halt(), Some(Halt::Contradicted { .. }));
+    cluster.stop(3);
+    cluster.start(3);
+    assert_eq!(cluster.replica(3).node().last(), committed);
+}
+
 /// The checks of an idle cluster append nothing.
 #[test]
 fn an_idle_cluster_stays_idle() {

@@ -61,6 +61,7 @@ fn with_log(dir: &Path, bootstrap: Membership) -> (EventLoop<KvStore>, Wal) {
         jobs: Arc::new(Queue::new(1)),
         snapshots: Arc::new(Queue::new(1)),
         snapshot_worker: Arc::default(),
+        origin: Arc::new(OriginKeeper::new(None)),
         budget: Arc::new(MemoryBudget::new(u64::MAX, u64::MAX)),
         address_book: Arc::new(SharedAddressBook::new(
             &config,

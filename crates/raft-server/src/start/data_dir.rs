@@ -3,7 +3,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use raft_admin::start::segment_bytes;
+use raft_admin::start::{origin, segment_bytes};
 use raft_config::NodeConfig;
 use raft_core::{Incarnation, Membership};
 use raft_replica::{Disk, OpenError, Opened, RecordSink, Replica, StateMachine};
@@ -79,6 +79,9 @@ pub(super) fn open<S: StateMachine + Default>(
     };
     let mut opened = raft_replica::open(disk, &node.data_dir, options, S::default, clock.now())?;
     opened.replica.free_state_before_loading(S::default);
+    if let Some(committed) = origin::committed(&node.data_dir) {
+        opened.replica.recall_commit(committed);
+    }
     opened
         .replica
         .set_history_limits(config.storage.history_bytes, config.storage.history_saved_bytes);

@@ -27,6 +27,7 @@ pub(super) struct DiskThreads<S: StateMachine> {
     pub(super) queues: Queues<S>,
     pub(super) completions: mpsc::Receiver<Completion<S>>,
     pub(super) stats: Arc<writer::Stats>,
+    pub(super) origin: Arc<OriginKeeper>,
     pub(super) snapshot_worker: Arc<snapshots::Worker>,
     /// Yields the data directory lock once the WAL writer has exited. A writer on a stalled disk
     /// can outlive its node, and no other node may open the directory until then.
@@ -83,10 +84,11 @@ impl<S: StateMachine> DiskThreads<S> {
             Arc::clone(&origin),
         );
         let to_renew = Arc::clone(&origin);
+        let to_close = Arc::clone(&origin);
         let to_prepare = Arc::clone(&preparations);
         spawn("log", tracker, move || {
             writer.run(|| budget.disk().wal);
-            origin.close();
+            to_close.close();
             preparations.close();
             drop(lock_sender.send(lock));
         })?;
@@ -106,7 +108,7 @@ impl<S: StateMachine> DiskThreads<S> {
         spawn("snapshots", tracker, move || {
             snapshots::run(store, &jobs, &completions_sender, &worker);
         })?;
-        Ok(Self { queues, completions, stats, snapshot_worker, returned_lock })
+        Ok(Self { queues, completions, stats, origin, snapshot_worker, returned_lock })
     }
 }
 

@@ -38,6 +38,7 @@ use crate::service::pages::PageQueries;
 use crate::service::routes::{self, ClientServices};
 use crate::service::set_aside::SetAsideCounter;
 use crate::service::{ForwardingLink, NodeInfo, ServiceContext, Services};
+use crate::storage::origin::OriginKeeper;
 use crate::transport::accept::LimitedPort;
 use crate::transport::address_book::SharedAddressBook;
 use crate::transport::inbound::PeerInput;
@@ -164,7 +165,7 @@ impl Running {
             set_aside: SetAsideCounter::default(),
             health_queries: health_queries.sender,
         };
-        let outputs = outputs(&info, &peers, &disk.queues);
+        let outputs = outputs(&info, &peers, &disk.queues, disk.origin);
         let context = ServiceContext { handle, node: Arc::new(info) };
         let services = ClientServices::start(&context, token_key(config)?, stop_serving.clone())
             .map_err(ServerError::Thread)?;
@@ -298,7 +299,12 @@ async fn serve_clients(
     }
 }
 
-fn outputs<S: StateMachine>(node: &NodeInfo, peers: &Peers, queues: &Queues<S>) -> Outputs<S> {
+fn outputs<S: StateMachine>(
+    node: &NodeInfo,
+    peers: &Peers,
+    queues: &Queues<S>,
+    origin: Arc<OriginKeeper>,
+) -> Outputs<S> {
     Outputs {
         requests: Requests::default(),
         peers: peers.clone(),
@@ -309,6 +315,7 @@ fn outputs<S: StateMachine>(node: &NodeInfo, peers: &Peers, queues: &Queues<S>) 
         address_book: Arc::clone(&node.address_book),
         identity: Arc::clone(&node.identity),
         stages: Arc::clone(&node.stages),
+        origin,
     }
 }
 

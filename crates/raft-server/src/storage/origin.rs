@@ -1,11 +1,13 @@
 //! Renews `ORIGIN` while a node runs, so that a backup from before its last writes is recognised as
-//! a copy even after a crash.
+//! a copy even after a crash. The next process also learns from it what is committed.
 
+use std::mem;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use parking_lot::Mutex;
 use raft_admin::start::origin;
+use raft_core::LogId;
 
 use super::queue::Queue;
 
@@ -17,20 +19,24 @@ const INTERVAL: Duration = Duration::from_secs(5);
 pub(crate) struct OriginKeeper {
     /// `None` if the node has no `ORIGIN`, or has stopped. Locked during a renewal.
     data_dir: Mutex<Option<PathBuf>>,
-    /// Holds an item if the WAL has changed since the last renewal.
+    /// See [`raft_replica::Replica::durable_commit`].
+    committed: Mutex<LogId>,
+    /// Holds an item if that or the WAL has changed since the last renewal.
     writes: Queue<()>,
 }
 
 impl OriginKeeper {
     pub(crate) fn new(data_dir: Option<PathBuf>) -> Self {
-        Self { data_dir: Mutex::new(data_dir), writes: Queue::new(1) }
+        let committed =
+            Mutex::new(data_dir.as_deref().and_then(origin::committed).unwrap_or_default());
+        Self { data_dir: Mutex::new(data_dir), committed, writes: Queue::new(1) }
     }
 
     /// The thread's main loop. It does not wake on an idle node.
     pub(crate) fn run(&self) {
         self.writes.pause(INTERVAL);
         while self.writes.take_all().is_some() {
-            renew(self.data_dir.lock().as_deref());
+            self.renew(self.data_dir.lock().as_deref());
             self.writes.pause(INTERVAL);
         }
     }
@@ -38,7 +44,7 @@ impl OriginKeeper {
     /// Renews the file for the last time, and ends the thread.
     pub(crate) fn close(&self) {
         let mut data_dir = self.data_dir.lock();
-        renew(data_dir.take().as_deref());
+        self.renew(data_dir.take().as_deref());
         self.writes.close();
     }
 
@@ -47,17 +53,29 @@ impl OriginKeeper {
         self.writes.push(()).unwrap_or_default();
     }
 
+    pub(crate) fn set_committed(&self, id: LogId) {
+        if mem::replace(&mut *self.committed.lock(), id) != id {
+            self.on_write();
+        }
+    }
+
     /// Call this after the node has replaced `IDENTITY` itself.
     pub(crate) fn on_identity_replaced(&self) {
         if let Some(data_dir) = &*self.data_dir.lock() {
-            drop(origin::record(data_dir));
+            self.record(data_dir);
         }
     }
-}
 
-fn renew(data_dir: Option<&Path>) {
-    // Somebody may have restored a backup while the node was running.
-    if let Some(data_dir) = data_dir.filter(|dir| !origin::is_copy(dir)) {
-        drop(origin::record(data_dir));
+    fn renew(&self, data_dir: Option<&Path>) {
+        // Somebody may have restored a backup while the node was running.
+        if let Some(data_dir) = data_dir.filter(|dir| !origin::is_copy(dir)) {
+            self.record(data_dir);
+        }
+    }
+
+    fn record(&self, data_dir: &Path) {
+        // The event loop must not wait for the fsync.
+        let committed = *self.committed.lock();
+        drop(origin::record(data_dir, committed));
     }
 }

@@ -176,6 +176,7 @@ impl Host {
     ) -> Result<(), Violation> {
         let Some(process) = &mut self.process else { return Ok(()) };
         let replica = process.driver.replica();
+        self.committed = replica.durable_commit();
         let data = replica.memory_use().state;
         let quota = memory::limits(env, self.quota_max, self.disk_share).quota;
         if quota < data {
