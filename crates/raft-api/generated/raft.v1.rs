@@ -4469,6 +4469,9 @@ pub struct ClusterMembers {
     /// Whether the node cannot keep up with the log, or its disk is slow.
     #[prost(bool, tag = "6")]
     pub has_trouble: bool,
+    /// The index of the entry that contains the list.
+    #[prost(uint64, tag = "7")]
+    pub as_of: u64,
 }
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct ClusterMember {
@@ -4513,7 +4516,8 @@ pub struct Diagnostics {
     /// Whether the node has yet to replace a corrupt file.
     #[prost(bool, tag = "5")]
     pub is_repairing: bool,
-    /// Without a leader: the other voters that the node is not connected to.
+    /// Without a leader: the nodes that an election needs, and that the node is not connected
+    /// to.
     #[prost(uint64, repeated, tag = "6")]
     pub waiting_for: ::prost::alloc::vec::Vec<u64>,
     /// The number of members that the node has readmitted as leader since it started.

@@ -249,6 +249,7 @@ mod tests {
             cluster: "test".to_owned(),
             cluster_id: 7,
             has_trouble: false,
+            as_of: 0,
             is_current: true,
             members: member(1, "h1:1"),
         };

@@ -9,6 +9,7 @@
 //! this one as it starts, then take the file's place.
 
 use std::collections::BTreeSet;
+use std::time::Duration;
 
 use raft_core::NodeId;
 use raft_replica::StateMachine;
@@ -17,6 +18,9 @@ use tokio::time::sleep;
 use super::EventLoop;
 use crate::transport::Reachability;
 use crate::transport::empty_port::REDIAL_WINDOW;
+
+/// The longest that a caller's handshakes may take. The liveness probe allows three times as much.
+const HANDSHAKES_MAX: Duration = Duration::from_secs(10);
 
 /// The nodes that a unanimous election waits for.
 #[derive(Debug, Default)]
@@ -50,7 +54,9 @@ impl<S: StateMachine> EventLoop<S> {
     pub(super) async fn listen_for_callers(&mut self) {
         let node = self.driver.replica().node();
         if self.electorate.listed.is_none() && node.is_in_doubt() && !node.is_bootstrapping() {
-            sleep(REDIAL_WINDOW).await;
+            // The handshakes take several round trips, and an election timeout is at least three.
+            let handshakes = (2 * node.config().election_timeout).min(HANDSHAKES_MAX);
+            sleep(REDIAL_WINDOW + handshakes).await;
             self.electorate.callers = self.outputs.address_book.watch().borrow().ids().collect();
             self.update_electorate();
         }

@@ -11,7 +11,7 @@ use std::time::Duration;
 use raft_admin::flags::{Flags, keep_etcd_out};
 use raft_api::pb::{ChangeKind, ClusterMembers, MemberChange, MemberError, MemberRecord};
 use raft_config::NodeConfig;
-use raft_core::RoleName;
+use raft_core::{Index, RoleName};
 use tokio::task::{JoinSet, spawn_blocking};
 use tokio::time::{Instant, sleep, timeout};
 use tokio_util::sync::CancellationToken;
@@ -134,17 +134,18 @@ async fn update_cluster_file(context: ServiceContext, flags: Arc<Flags>) {
 
 /// Stops the node once another member confirms its removal. The local log is not authoritative: the
 /// node may have missed its removal, and a new member receives earlier configurations that exclude
-/// it.
+/// it. A list from before the node was added confirms nothing: its member may have been restored.
 async fn stop_after_removal(context: ServiceContext, stop: CancellationToken) {
     let node = &context.node;
     let mut view = context.handle.watch();
-    let excludes_node = |cluster: ClusterMembers| {
+    let excludes_node = |cluster: ClusterMembers, added_at: Index| {
         let own_cluster_id = node.identity.probable_cluster_id();
         let is_id_unknown = own_cluster_id == 0;
         let is_own_cluster = cluster.cluster == node.config.name
             && (is_id_unknown || cluster.cluster_id == own_cluster_id);
         cluster.is_current
             && is_own_cluster
+            && added_at.0 <= cluster.as_of
             && cluster.members.iter().all(|member| member.id != node.id.0)
     };
     loop {
@@ -165,9 +166,11 @@ async fn stop_after_removal(context: ServiceContext, stop: CancellationToken) {
         let others: BTreeSet<_> = known.filter(|&id| id != node.id).collect();
         let addresses: Vec<_> =
             others.into_iter().flat_map(|id| node.address_book.peer_addresses(id)).collect();
+        let Some(status) = context.handle.status().await else { return };
+        let added_at = status.membership.member_id(node.id).map_or_default(|it| it.since.index);
         if members::fetch_members(&node.config, &node.security, &addresses)
             .await
-            .is_ok_and(excludes_node)
+            .is_ok_and(|cluster| excludes_node(cluster, added_at))
         {
             tracing::warn!(
                 node = %node.id,

@@ -38,6 +38,7 @@ pub(crate) fn describe(context: &ServiceContext, membership: &Membership) -> Clu
         cluster_id: context.node.identity.probable_cluster_id(),
         is_current: false,
         has_trouble: false,
+        as_of: context.handle.view().members_as_of.0,
         members: membership.members().into_iter().map(member).collect(),
     }
 }

@@ -117,6 +117,24 @@ async fn restored_first_member_consults_the_peers_that_dial_it() {
     assert_eq!(get(&cluster, 1).await, "old");
 }
 
+/// Nothing tells the copy of the other members, so it leads alone. Its list does not contain them.
+#[tokio::test]
+async fn restored_first_member_removes_no_intact_member() {
+    let (mut cluster, copy) = grown_with_a_stale_copy().await;
+    assert_eq!(get(&cluster, 2).await, "old");
+    cluster.kill(2);
+    cluster.kill(3);
+    restore_first_member(&mut cluster, &copy);
+    cluster.run(1, first(&cluster));
+    assert_eq!(get(&cluster, 1).await, "stale");
+
+    cluster.run(2, restarted_member(raft_server(), &cluster, 2));
+    tokio::time::sleep(Duration::from_secs(2)).await;
+    assert_eq!(cluster.has_ended(2), None, "{}", cluster.log(2));
+    cluster.run(3, restarted_member(raft_server(), &cluster, 3));
+    assert_eq!(get(&cluster, 2).await, "old");
+}
+
 /// The directory dates from when the member was alone, so it knows no peer.
 #[tokio::test]
 async fn quarantined_first_member_asks_the_peers_that_dial_it() {
