@@ -284,10 +284,9 @@ impl ServiceContext {
             return format!("the disk of {} is full: nothing was written", node.id);
         }
         let quota = ByteSize(self.node.budget.quota());
-        let origin = if self.node.budget.is_quota_limited_by_disk() {
-            "a sixth of the available disk space"
-        } else {
-            "`storage.quota`"
+        let origin = match self.node.budget.quota_disk_node() {
+            0 => "`storage.quota`".to_owned(),
+            id => format!("a sixth of the available disk space on n{id}"),
         };
         format!(
             "the write would exceed the quota of {quota} for all keys, values and their overhead ({origin}): nothing was written"

@@ -28,9 +28,13 @@ pub fn mark_as_ahead(data_dir: &Path) -> io::Result<()> {
     write_marker(data_dir, AHEAD_FILE, "a leader lacked entries that this node had committed")
 }
 
+pub fn is_ahead(data_dir: &Path) -> bool {
+    data_dir.join(AHEAD_FILE).symlink_metadata().is_ok()
+}
+
 /// Fails if the directory is marked as ahead.
 pub fn check_not_ahead(data_dir: &Path) -> Result<(), ServerError> {
-    if data_dir.join(AHEAD_FILE).symlink_metadata().is_err() {
+    if !is_ahead(data_dir) {
         return Ok(());
     }
     let reason = format!("{} is quarantined: a leader has contradicted it", data_dir.display());
@@ -40,9 +44,9 @@ pub fn check_not_ahead(data_dir: &Path) -> Result<(), ServerError> {
 pub fn advice_if_ahead() -> String {
     let program = program::name();
     format!(
-        "this node may have the only copy of acknowledged writes. To keep them, create a new \
-         cluster from it with `{program} recover`. To rejoin without them, move its data directory \
-         elsewhere, and start it again"
+        "this node may have the only copy of acknowledged writes. If it is not the node that was \
+         restored, `{program} recover` creates a new cluster with them, but without the others' \
+         later writes. To rejoin instead, move its data directory elsewhere, and start it again"
     )
 }
 

@@ -129,9 +129,9 @@ pub(crate) struct ChangeOptions {
     #[arg(long, hide_short_help = true)]
     wait: bool,
 
-    /// Skip the safety checks: that new voters have caught up, that a quorum of the new voters
-    /// responds, and that a removed node does not hold the only copy of any data. The cluster may
-    /// become unavailable. Each new voter must still have responded once.
+    /// Skip the safety checks: that new voters have caught up and have the disk space, that a
+    /// quorum of the new voters responds, and that a removed node does not hold the only copy of
+    /// any data. The cluster may become unavailable. Each new voter must still have responded once.
     #[arg(long, hide_short_help = true)]
     force: bool,
 }

@@ -48,6 +48,8 @@ pub(crate) struct NodeHealth {
     pub(crate) requests_waiting: usize,
     /// See [`raft_replica::driver::Driver::contradicted_members`].
     pub(crate) contradicted: BTreeSet<NodeId>,
+    /// The non-voters that this node's election waits for.
+    pub(crate) consulted: BTreeSet<NodeId>,
     /// The connections to other nodes.
     pub(crate) links: Vec<PeerLink>,
     pub(crate) status: Status,
@@ -137,6 +139,7 @@ impl<S: StateMachine> EventLoop<S> {
             is_repairing: self.driver.replica().is_repairing(),
             requests_waiting: self.outputs.requests.len() + self.inbox.channels.requests.len(),
             contradicted: self.driver.contradicted_members(),
+            consulted: node.consulted_non_voters().filter(|_| node.is_in_doubt()).collect(),
             links: self.outputs.peers.links(),
             status,
             store: self.store_gauges(),

@@ -290,8 +290,8 @@ impl MemoryBudget {
         if !was_full {
             let state = ByteSize(state);
             let quota = ByteSize(self.quota());
-            tracing::warn!(%state, %quota, "the quota is full, so the leader is rejecting writes that need space: delete \
-                 keys, or increase the nodes' memory, disk space and quota");
+            tracing::warn!(%state, %quota, "the quota is full, so this node rejects writes that need space while it leads: \
+                 delete keys, or increase the nodes' memory, disk space and quota");
         }
     }
 

@@ -188,7 +188,7 @@ impl Management {
             is_joining: self.context.handle.view().is_joining,
             storage_repairs: node.counters.storage_repairs.load(Ordering::Relaxed),
             is_repairing: health.is_repairing,
-            waiting_for: awaited_voters(health),
+            waiting_for: awaited_nodes(health),
             readmissions: node.counters.readmissions.load(Ordering::Relaxed),
             set_aside: u64::try_from(set_aside).unwrap_or(u64::MAX),
             contradicted: health.contradicted.iter().map(|id| id.0).collect(),
@@ -278,15 +278,15 @@ impl Management {
 }
 
 /// The voters that an election may be waiting for. Empty if there is a leader.
-fn awaited_voters(health: &NodeHealth) -> Vec<u64> {
+fn awaited_nodes(health: &NodeHealth) -> Vec<u64> {
     let status = &health.status;
     if status.leader.is_some() {
         return Vec::new();
     }
     let is_connected = |id| health.links.iter().any(|link| link.peer == id && link.is_connected);
-    let is_awaited =
-        |&id: &NodeId| id != status.id && status.membership.is_voter(id) && !is_connected(id);
-    status.membership.members().into_iter().filter(is_awaited).map(|id| id.0).collect()
+    let mut awaited = &status.membership.voters | &status.membership.outgoing;
+    awaited.extend(&health.consulted);
+    awaited.into_iter().filter(|&id| id != status.id && !is_connected(id)).map(|id| id.0).collect()
 }
 
 /// The learners that the leader is readmitting as voters.

@@ -10,6 +10,7 @@ use raft_replica::{Identity, Inspection, LogInspection, SegmentInspection, Snaps
 
 use super::Report;
 use crate::program::with_binary_name;
+use crate::start::quarantine;
 
 /// The prefix for values from a corrupt WAL, which were current at the point of corruption.
 const BEFORE_CORRUPTION: &str = "unknown; before the corruption: ";
@@ -57,7 +58,7 @@ fn write(out: &mut String, report: &Report) -> fmt::Result {
         let path = relative_path(data_dir, path);
         writeln!(out, "set aside   {path} (a corrupt snapshot that is no longer needed)")?;
     }
-    write_verdict(out, inspection)
+    write_verdict(out, data_dir, inspection)
 }
 
 fn write_identity(
@@ -171,8 +172,15 @@ fn write_snapshots(out: &mut String, inspection: &Inspection) -> fmt::Result {
     Ok(())
 }
 
-fn write_verdict(out: &mut String, inspection: &Inspection) -> fmt::Result {
+fn write_verdict(out: &mut String, data_dir: &Path, inspection: &Inspection) -> fmt::Result {
     if inspection.problems.is_empty() && inspection.flaws.is_empty() {
+        if quarantine::is_ahead(data_dir) {
+            let advice = quarantine::advice_if_ahead();
+            return writeln!(out, "\nintact, but a leader has contradicted it\nhint: {advice}");
+        }
+        if quarantine::reason(data_dir).is_some() {
+            return writeln!(out, "\nintact, but quarantined: a node would set these files aside");
+        }
         return writeln!(out, "\nintact: a node can start from it");
     }
     writeln!(out)?;

@@ -145,7 +145,7 @@ pub(super) fn failed(error: ChangeError, differences: &[Difference]) -> Failure 
                 }
                 Refused::DiskTooSmall => {
                     "give the node a disk of six times the data, or delete keys, and run the same \
-                     command again. --force skips this check"
+                     command again"
                 }
                 Refused::Behind => {
                     "check that the node is running with --join, and run the same command again \

@@ -112,8 +112,9 @@ impl<'a> MemberReports<'a> {
         nodes.into_iter().filter(|node| self.report(*node).is_none()).map(|node| {
             let text = format!(
                 "n{node} has exited, because it is ahead of the leader, as after a restore of the \
-                 voters. It may have the only copy of acknowledged writes: to keep them, run \
-                 `raft-server recover` on it. To rejoin without them, move its data directory away"
+                 voters. It may have the only copy of acknowledged writes: `raft-server recover` \
+                 on it keeps them, but drops the writes since the restore. To rejoin without them, \
+                 move its data directory away"
             );
             ProblemText { node: Some(node), text }
         })

@@ -1,6 +1,6 @@
 //! Diagnoses a leaderless cluster in which some nodes are not responding.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use raft_api::pb::MemberRole;
 use raft_sdk::FaultKind;
@@ -61,8 +61,10 @@ pub(super) fn explanation(survey: &Survey) -> Option<String> {
     if needs_advice {
         return Some(voters.describe(&file));
     }
-    let down = survey.nodes.iter().filter(|node| node.status.is_err()).map(|node| &*node.addr);
-    voters.describe_awaited(&down.collect::<Vec<_>>(), &file)
+    // A restored node also waits for nodes that its log does not list, and that have no row.
+    let reports = survey.nodes.iter().filter_map(|node| survey.diagnostics(node));
+    let awaited = reports.flat_map(|report| report.waiting_for.iter().copied());
+    voters.describe_awaited(&awaited.collect(), &file)
 }
 
 impl Voters {
@@ -100,8 +102,8 @@ impl Voters {
         self.with_data.is_empty() && self.in_doubt.is_empty() && !self.learners.is_empty()
     }
 
-    /// Explains a unanimous election that is waiting for the non-voters at the addresses `down`.
-    fn describe_awaited(&self, down: &[&str], file: &str) -> Option<String> {
+    /// Explains a unanimous election that is waiting for the non-voters that are `down`.
+    fn describe_awaited(&self, down: &BTreeSet<u64>, file: &str) -> Option<String> {
         let doubted = self.in_doubt.len() + self.new.len();
         if down.is_empty() || !self.replaced.is_empty() || doubted < self.with_data.len() {
             return None;
@@ -118,7 +120,7 @@ impl Voters {
         Some(format!(
             "there is no leader: the voters may lack data, so the election is waiting for all \
              nodes. Start the missing ones ({}). {remedy}",
-            down.join(", ")
+            names(down)
         ))
     }
 
@@ -182,9 +184,9 @@ mod tests {
 
     #[test]
     fn a_missing_non_voter_matters_only_without_an_intact_quorum() {
-        let describe = |voters: Voters| voters.describe_awaited(&["n4:7101"], "cluster.yaml");
+        let describe = |voters: Voters| voters.describe_awaited(&[4].into(), "cluster.yaml");
         let new = describe(Voters { new: vec![1], ..Voters::default() }).unwrap();
-        assert!(new.contains("(n4:7101)") && new.contains("--bootstrap"), "{new}");
+        assert!(new.contains("(n4)") && new.contains("--bootstrap"), "{new}");
         let voters = |with_data| Voters { with_data, in_doubt: vec![3], ..Voters::default() };
         assert!(describe(voters(vec![1])).unwrap().contains("remove them from the cluster file"));
         assert_eq!(describe(voters(vec![1, 2])), None);

@@ -162,7 +162,8 @@ impl fmt::Display for Problem {
             ),
             Self::Readmitting { node } => write!(
                 f,
-                "n{node} is being readmitted: it lost its data, and votes again once it has caught up"
+                "n{node} is being readmitted: it lost its data, and votes again once it has caught up, \
+                 if its disk can hold the data"
             ),
             Self::Unheard { node, silence, cause, .. } => {
                 let seconds = silence.as_secs();
