@@ -179,11 +179,14 @@ impl World {
         Ok(())
     }
 
-    /// Whether there is a leader, and all its members follow it and are not in doubt.
+    /// Whether there is a leader, and all its members follow it and are not in doubt. A member that
+    /// was removed after the backups is in no cluster file, so it may be ahead, and halt.
     fn are_all_serving(&self) -> bool {
         let node = |id| self.hosts.get(&id).and_then(Host::replica).map(Replica::node);
         self.leader().and_then(node).is_some_and(|leader| {
-            leader.membership().members().into_iter().map(node).all(|member| {
+            let members =
+                &leader.membership().members() & &self.env.witness.ledger.membership().members();
+            members.into_iter().map(node).all(|member| {
                 member.is_some_and(|it| it.leader() == Some(leader.id()) && !it.is_in_doubt())
             })
         })

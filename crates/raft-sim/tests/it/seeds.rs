@@ -77,6 +77,12 @@ fn applications_let_a_slow_cluster_recover() {
     batch(&[2_541]);
 }
 
+/// The restored voters still list a learner that was removed later, and has a newer log.
+#[test]
+fn a_removed_member_may_halt_after_a_restore() {
+    batch(&[18_844]);
+}
+
 /// In the first seed, a node recycles a truncated snapshot, and restoring the file must not
 /// lengthen it. In the second, a leader resets a match index and raises it again within one turn.
 /// In the third, a deleted spare must not reappear after its node has restarted. In the fourth, a
