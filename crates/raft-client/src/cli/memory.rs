@@ -63,7 +63,8 @@ impl Memory {
     /// Names the node whose disk limits the quota of the leader at this address, if a disk does.
     fn limit_note(&self, leader: &str) -> Option<String> {
         let NodeMemory { quota, quota_disk_node, .. } = *self.0.get(leader)?;
-        let (id, quota) = (quota_disk_node?, binary_size(quota));
+        let id = quota_disk_node?;
+        let quota = binary_size(quota);
         Some(format!("the disk of n{id} limits the cluster's quota to {quota}"))
     }
 
