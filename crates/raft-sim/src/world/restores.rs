@@ -154,13 +154,10 @@ impl World {
 
     /// Checks that no node leads without the `newest` committed entry.
     fn check_next_leader(&mut self, newest: Index, can_recover: bool) -> Result<(), Violation> {
+        let entry = self.env.witness.ledger.committed(newest).map(|known| known.entry.id);
         let leads_without_it = |world: &Self| {
-            world.leaders().find(|&id| {
-                let known = world.env.witness.ledger.committed(newest);
-                known
-                    .is_some_and(|known| !world.env.witness.ledger.disks[&id].holds(known.entry.id))
-                    && world.hosts[&id].replica().is_some_and(|it| it.node().last().index < newest)
-            })
+            let disks = &world.env.witness.ledger.disks;
+            world.leaders().find(|id| entry.is_some_and(|entry| !disks[id].holds(entry)))
         };
         let settled_us = self.env.now_us + 2 * DELAY_MAX_US;
         let has_recovered = |world: &Self| settled_us < world.env.now_us && world.are_all_serving();
