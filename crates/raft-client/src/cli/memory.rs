@@ -143,15 +143,12 @@ pub(super) async fn run(context: &Context) -> Result<CommandOutput, Failure> {
             table(COLUMNS, rows).into_bytes()
         }
     };
-    let leads =
-        |node: &&NodeStatus| node.status.as_ref().is_ok_and(|it| it.leader_id == it.node_id);
-    let note =
-        survey.nodes.iter().find(leads).and_then(|node| survey.memory.limit_note(&node.addr));
-    Ok(CommandOutput {
-        code: survey.verdict().health.code(),
-        note,
-        ..CommandOutput::from_data(data)
-    })
+    let verdict = survey.verdict();
+    let leader = verdict
+        .leader
+        .and_then(|(id, _term)| survey.nodes.iter().find(|node| survey.id(node) == Some(id)));
+    let note = leader.and_then(|node| survey.memory.limit_note(&node.addr));
+    Ok(CommandOutput { code: verdict.health.code(), note, ..CommandOutput::from_data(data) })
 }
 
 #[cfg(test)]

@@ -189,13 +189,10 @@ impl MemoryBudget {
         get(&self.quota).min(disk_budget(&self.cluster_disk).quota())
     }
 
-    pub(crate) fn is_quota_limited_by_disk(&self) -> bool {
-        disk_budget(&self.cluster_disk).quota() <= get(&self.quota)
-    }
-
     /// The ID of the node whose disk limits the quota, or 0.
     pub(crate) fn quota_disk_node(&self) -> u64 {
-        if self.is_quota_limited_by_disk() { get(&self.cluster_disk_node) } else { 0 }
+        let is_limited_by_disk = disk_budget(&self.cluster_disk).quota() <= get(&self.quota);
+        if is_limited_by_disk { get(&self.cluster_disk_node) } else { 0 }
     }
 
     /// The current limit for each type of client buffer.

@@ -343,7 +343,7 @@ fn write_recovery(text: &mut MetricsText, health: &NodeHealth, diagnostics: &Dia
     let is_awaited = |id: NodeId| u8::from(diagnostics.waiting_for.contains(&id.0));
     text.gauges(
         "raft_peer_awaited",
-        "1 if there is no leader, and the node is not connected to this voter.",
+        "1 if there is no leader, and the node is not connected to this member, which it needs.",
         peers.map(|id| (Labels::new("peer", id.0), is_awaited(id))),
     );
     let help = "Former voters that are catching up as learners after losing their data.";
