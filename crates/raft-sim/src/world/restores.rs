@@ -10,7 +10,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use raft_core::{Index, NodeId, RoleName, Token};
+use raft_core::{Index, LogId, NodeId, RoleName, Token};
 use raft_kv::{Answer, Command, Query};
 use raft_replica::driver::Operation;
 use raft_replica::{Consistency, Outcome, Replica, RequestKind};
@@ -156,8 +156,7 @@ impl World {
     fn check_next_leader(&mut self, newest: Index, can_recover: bool) -> Result<(), Violation> {
         let entry = self.env.witness.ledger.committed(newest).map(|known| known.entry.id);
         let leads_without_it = |world: &Self| {
-            let disks = &world.env.witness.ledger.disks;
-            world.leaders().find(|id| entry.is_some_and(|entry| !disks[id].holds(entry)))
+            world.leaders().find(|&id| entry.is_some_and(|entry| !world.has_entry(id, entry)))
         };
         let settled_us = self.env.now_us + 2 * DELAY_MAX_US;
         let has_recovered = |world: &Self| settled_us < world.env.now_us && world.are_all_serving();
@@ -174,6 +173,12 @@ impl World {
             return Err(Violation::named("restored nodes recover")(self.describe_nodes()));
         }
         Ok(())
+    }
+
+    /// Followers can commit an entry before their leader has persisted it.
+    fn has_entry(&self, id: NodeId, entry: LogId) -> bool {
+        let in_log = self.hosts[&id].replica().and_then(|it| it.node().id_at(entry.index));
+        in_log == Some(entry) || self.env.witness.ledger.disks[&id].holds(entry)
     }
 
     /// Whether there is a leader, and all its members follow it and are not in doubt. A member that

@@ -77,10 +77,11 @@ fn applications_let_a_slow_cluster_recover() {
     batch(&[2_541]);
 }
 
-/// The restored voters still list a learner that was removed later, and has a newer log.
+/// In the first seed, the restored voters still list a learner that was removed later, and rightly
+/// halts. In the second, the leader has yet to persist an entry that its followers have committed.
 #[test]
-fn a_removed_member_may_halt_after_a_restore() {
-    batch(&[18_844]);
+fn restores_cause_no_false_violation() {
+    batch(&[18_844, 6_115]);
 }
 
 /// In the first seed, a node recycles a truncated snapshot, and restoring the file must not
