@@ -4075,6 +4075,9 @@ pub struct PeerExtension {
     /// The sender is exiting, because a leader lacks entries that it has committed.
     #[prost(bool, tag = "10")]
     pub contradicted: bool,
+    /// The sender has received the recipient's priority.
+    #[prost(bool, tag = "11")]
+    pub priority_ack: bool,
 }
 /// A voter's leader priority, if it is above 0.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
@@ -4086,6 +4089,12 @@ pub struct PeerPriority {
     pub process: u64,
     #[prost(uint64, tag = "3")]
     pub uptime_s: u64,
+    /// One bit for each member that has acknowledged the priority, in the order of their IDs.
+    #[prost(uint64, tag = "4")]
+    pub reached: u64,
+    /// The index of the membership that `reached` refers to.
+    #[prost(uint64, tag = "5")]
+    pub members_as_of: u64,
 }
 /// The follower's disk space in bytes, which limits the leader's quota.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]

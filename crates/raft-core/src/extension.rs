@@ -57,6 +57,8 @@ pub enum ExtensionBody {
     },
     /// The sender would like to lead. It is valid in any term.
     Priority(Announcement),
+    /// The sender has received the recipient's priority. It is valid in any term.
+    PriorityAck,
     /// The sender is exiting, because a leader lacks entries that it has committed. The core
     /// ignores this.
     Contradicted,
@@ -71,6 +73,10 @@ pub struct Announcement {
     pub process: u64,
     /// The seconds since it started.
     pub uptime_s: u64,
+    /// One bit for each member that has acknowledged the priority, in the order of their IDs.
+    pub reached: u64,
+    /// The index of the configuration that `reached` refers to.
+    pub members_as_of: Index,
 }
 
 /// A summary of a member's state. Members that have applied the same entries have equal ones.
@@ -111,10 +117,13 @@ impl Node {
 
     pub(crate) fn on_extension(&mut self, extension: Extension) {
         // Followers may never have exchanged a message, and so cannot verify each other.
-        if let ExtensionBody::Priority(announcement) = extension.body
-            && (extension.cluster, extension.to) == (self.config.cluster, self.config.id)
-        {
-            return self.on_priority(extension.from, announcement);
+        if (extension.cluster, extension.to) == (self.config.cluster, self.config.id) {
+            if let ExtensionBody::Priority(announcement) = extension.body {
+                return self.on_priority(extension.from, announcement);
+            }
+            if extension.body == ExtensionBody::PriorityAck {
+                return self.on_priority_ack(extension.from);
+            }
         }
         if !self.accepts_extension(&extension) || self.leader() != Some(extension.from) {
             return;
@@ -128,6 +137,7 @@ impl Node {
             | ExtensionBody::Report(..)
             | ExtensionBody::DiskSpace { .. }
             | ExtensionBody::Priority(_)
+            | ExtensionBody::PriorityAck
             | ExtensionBody::Contradicted => (),
         }
     }
@@ -154,6 +164,7 @@ impl fmt::Display for Extension {
             ExtensionBody::Check(index) => write!(f, "Check {index}"),
             ExtensionBody::Report(index, state) => write!(f, "Report {index} {:016x}", state.hash),
             ExtensionBody::Priority(voter) => write!(f, "Priority {}", voter.priority),
+            ExtensionBody::PriorityAck => f.write_str("PriorityAck"),
             ExtensionBody::DiskSpace { size, available, is_short } => {
                 write!(f, "DiskSpace {available} of {size} short={is_short}")
             }

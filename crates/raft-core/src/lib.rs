@@ -161,6 +161,7 @@ pub use message::{
 };
 pub use node::Node;
 pub use peers::PeerView;
+pub use priority::PendingHandover;
 pub use process_fence::{Opening, Place, ProcessFence, ProcessId, Speaker, Verdict};
 pub use transfer::TransferReadiness;
 pub use types::{

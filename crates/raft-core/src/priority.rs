@@ -1,13 +1,16 @@
 //! Leader priorities: leadership moves to the healthy voter with the highest one.
 //!
 //! A priority is a node's own setting, and not part of the membership. A voter announces it to the
-//! other voters with an [extension](crate::Extension), so it never affects who may vote or win. It
+//! other members with an [extension](crate::Extension), so it never affects who may vote or win. It
 //! decides the order of campaigns after a failure, the target of a transfer, and whether a healthy
 //! leader makes way.
 //!
 //! Only the last of these could make leadership flap. The target must therefore have been healthy
 //! for a while. That time grows if its processes or its terms as leader keep ending early. Every
 //! voter tracks this, because any of them may lead next.
+//!
+//! The target must also reach every member that the leader reaches, or the transfer would cut that
+//! member off. Members therefore acknowledge an announcement, and the next one lists them.
 
 use alloc::collections::BTreeMap;
 use alloc::vec::Vec;
@@ -29,6 +32,20 @@ const PENALTY_MAX: Duration = Duration::from_mins(10);
 /// The number of election timeouts for which an announcement is valid. One is sent in each.
 const VALID_TIMEOUTS: u32 = 4;
 
+/// The same for an acknowledgement.
+const ACK_VALID_TIMEOUTS: u32 = 2;
+
+/// A voter that outranks the leader, and why it has not taken over.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct PendingHandover {
+    /// The voter.
+    pub to: NodeId,
+    /// The members that the leader reaches, and this voter does not.
+    pub unreached: Vec<NodeId>,
+    /// How much longer it must stay healthy. `None` while it is not.
+    pub wait: Option<Duration>,
+}
+
 /// The priorities of the other voters.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Priorities {
@@ -36,6 +53,8 @@ pub(crate) struct Priorities {
     announce_at: Instant,
     /// Only voters with a priority above 0 announce it.
     voters: BTreeMap<NodeId, Voter>,
+    /// When each member last acknowledged this node's priority.
+    acked_at: BTreeMap<NodeId, Instant>,
 }
 
 #[derive(Clone, Copy, Debug)]
@@ -59,6 +78,11 @@ impl Priorities {
 }
 
 impl Voter {
+    /// How long it must have been healthy before a leader makes way for it.
+    fn settle_time(&self) -> Duration {
+        self.penalty.max(SETTLE_TIME)
+    }
+
     fn is_early(&self, lasted: Duration) -> bool {
         lasted < SHORT.max(self.penalty.saturating_mul(2))
     }
@@ -98,17 +122,68 @@ impl Node {
             return;
         }
         self.priorities.announce_at = self.now.after(self.config.election_timeout);
+        let members = self.members.active().members();
+        let bit = |id: &NodeId| u64::from(*id == me || self.has_acked_priority(*id));
         let announcement = Announcement {
             priority: self.config.priority,
             process: self.config.seed,
             uptime_s: self.now.since(self.priorities.started_at).as_secs(),
+            reached: members.iter().rev().fold(0, |bits, id| bits << 1 | bit(id)),
+            members_as_of: self.members.since().index,
         };
-        for to in self.members.active().voters.clone().into_iter().filter(|id| *id != me) {
+        for to in members.into_iter().filter(|id| *id != me) {
             self.send_extension(to, ExtensionBody::Priority(announcement));
         }
     }
 
+    fn has_acked_priority(&self, id: NodeId) -> bool {
+        let valid_for = self.config.election_timeout.saturating_mul(ACK_VALID_TIMEOUTS);
+        self.priorities.acked_at.get(&id).is_some_and(|at| self.now < at.after(valid_for))
+    }
+
+    pub(crate) fn on_priority_ack(&mut self, from: NodeId) {
+        if !self.has_acked_priority(from) {
+            self.priorities.announce_at = self.now;
+        }
+        self.priorities.acked_at.insert(from, self.now);
+        let members = self.members.active();
+        self.priorities.acked_at.retain(|id, _| members.contains(*id));
+    }
+
+    /// On a leader, the members that it reaches and this voter does not. Empty for a voter without
+    /// a priority, which reports nothing.
+    pub(crate) fn unreached_by(&self, id: NodeId) -> Vec<NodeId> {
+        let Role::Leader(leader) = &self.role else { return Vec::new() };
+        let voter = self.priorities.voters.get(&id).filter(|_| self.priority_of(id) != 0);
+        let Some(Voter { announcement, .. }) = voter else { return Vec::new() };
+        let is_current = announcement.members_as_of == self.members.since().index;
+        let mut bits = if is_current { announcement.reached } else { 0 };
+        let mut unreached = Vec::new();
+        for member in self.members.active().members() {
+            let peer = leader.peers.get(member).filter(|_| member != id);
+            let is_alive =
+                peer.is_some_and(|peer| peer.is_alive(self.now, self.config.election_timeout));
+            if is_alive && bits & 1 == 0 {
+                unreached.push(member);
+            }
+            bits >>= 1;
+        }
+        unreached
+    }
+
+    /// On a leader, the voter with the highest priority, if that is higher than its own.
+    pub fn pending_handover(&self) -> Option<PendingHandover> {
+        let Role::Leader(leader) = &self.role else { return None };
+        let voters = self.priorities.voters.iter();
+        let (&to, voter) = voters.max_by_key(|(id, _)| self.priority_of(**id))?;
+        let healthy_since = leader.peers.get(to)?.healthy_since;
+        let wait = healthy_since.map(|since| since.after(voter.settle_time()).since(self.now));
+        let is_outranked = self.config.priority < self.priority_of(to);
+        is_outranked.then(|| PendingHandover { to, unreached: self.unreached_by(to), wait })
+    }
+
     pub(crate) fn on_priority(&mut self, from: NodeId, announcement: Announcement) {
+        self.send_extension(from, ExtensionBody::PriorityAck);
         let members = self.members.active();
         self.priorities.voters.retain(|id, _| members.voters.contains(id));
         if !members.voters.contains(&from) {
@@ -170,15 +245,19 @@ impl Node {
         let mut imminent = 0;
         for (id, voter) in self.outranking_voters() {
             let Role::Leader(leader) = &self.role else { return };
+            let reaches_all = self.unreached_by(id).is_empty();
+            // After a membership change, the next announcement decides.
+            let is_outdated = voter.announcement.members_as_of != self.members.since().index;
             let is_healthy = leader.transfer.is_none()
-                && leader.peers.get(id).is_some_and(|peer| self.check_target(id, peer).is_ok());
+                && leader.peers.get(id).is_some_and(|peer| self.check_target(id, peer).is_ok())
+                && (reaches_all || is_outdated);
             let Role::Leader(leader) = &mut self.role else { return };
             let Some(peer) = leader.peers.get_mut(id) else { continue };
             peer.healthy_since = is_healthy.then(|| peer.healthy_since.unwrap_or(self.now));
             let Some(since) = peer.healthy_since else { continue };
-            let has_settled = voter.penalty.max(SETTLE_TIME) <= self.now.since(since);
+            let has_settled = voter.settle_time() <= self.now.since(since);
             // An older announcement may be from a former process with another priority.
-            if has_settled && since <= voter.heard_at {
+            if has_settled && since <= voter.heard_at && reaches_all {
                 best = best.max(Some((self.priority_of(id), id)));
             } else if voter.penalty.is_zero()
                 && SETTLE_TIME

@@ -155,13 +155,14 @@ impl Node {
         best.map(Some).ok_or(Refusal::Transfer(TransferRefusal::Nobody))
     }
 
-    /// Finds the best suitable node among the peers that meet the condition: by priority, then the
-    /// nearest, and then the one with the longest log.
+    /// Finds the best suitable node among the peers that meet the condition: one that is not known
+    /// to cut off a member, then by priority, then the nearest, and then the longest log.
     fn best_successor(&self, leader: &Leader, condition: impl Fn(&Peer) -> bool) -> Option<NodeId> {
         let peers = leader.peers.iter().filter(|(_, peer)| condition(peer));
         let eligible = peers.filter(|(id, peer)| self.check_target(*id, peer).is_ok());
         let rank = |(id, peer): &(NodeId, &Peer)| {
-            (self.priority_of(*id), Reverse(peer.round_trip.distance()), peer.matched)
+            let distance = Reverse(peer.round_trip.distance());
+            (self.unreached_by(*id).is_empty(), self.priority_of(*id), distance, peer.matched)
         };
         eligible.max_by_key(rank).map(|(id, _)| id)
     }

@@ -22,7 +22,7 @@
     - simulation
   places:
     - file: crates/raft-core/src/priority.rs
-      find: voter.penalty.max(SETTLE_TIME) <= self.now.since(since)
+      find: voter.settle_time() <= self.now.since(since)
       replace: voter.penalty <= self.now.since(since)
 
 - name: an outage does not restart the settle time of a higher priority
@@ -136,3 +136,11 @@
     - file: crates/raft-core/src/priority.rs
       find: has_settled && since <= voter.heard_at
       replace: has_settled
+
+- name: a leader makes way for a voter that cannot reach a member
+  found_by:
+    - test raft-core priority::handover_waits_until_the_target_reaches_every_member_that_the_leader_reaches
+  places:
+    - file: crates/raft-core/src/priority.rs
+      find: let reaches_all = self.unreached_by(id).is_empty();
+      replace: let reaches_all = true;

@@ -25,9 +25,14 @@ impl PeerExtension {
             ExtensionBody::Report(index, Fingerprint { hash, digest }) => {
                 Self { report: Some(PeerReport { index: index.0, hash, digest }), ..empty }
             }
-            ExtensionBody::Priority(Announcement { priority, process, uptime_s }) => {
-                Self { priority: Some(pb::PeerPriority { priority, process, uptime_s }), ..empty }
+            ExtensionBody::Priority(voter) => {
+                let Announcement { priority, process, uptime_s, reached, .. } = voter;
+                let members_as_of = voter.members_as_of.0;
+                let voter =
+                    pb::PeerPriority { priority, process, uptime_s, reached, members_as_of };
+                Self { priority: Some(voter), ..empty }
             }
+            ExtensionBody::PriorityAck => Self { priority_ack: true, ..empty },
             ExtensionBody::DiskSpace { size, available, is_short } => {
                 Self { disk_space: Some(PeerDiskSpace { size, available, is_short }), ..empty }
             }
@@ -49,8 +54,13 @@ impl PeerExtension {
             Some(ExtensionBody::Report(Index(index), Fingerprint { hash, digest }))
         } else if let Some(PeerDiskSpace { size, available, is_short }) = self.disk_space {
             Some(ExtensionBody::DiskSpace { size, available, is_short })
-        } else if let Some(pb::PeerPriority { priority, process, uptime_s }) = self.priority {
-            Some(ExtensionBody::Priority(Announcement { priority, process, uptime_s }))
+        } else if let Some(voter) = self.priority {
+            let pb::PeerPriority { priority, process, uptime_s, reached, .. } = voter;
+            let members_as_of = Index(voter.members_as_of);
+            let voter = Announcement { priority, process, uptime_s, reached, members_as_of };
+            Some(ExtensionBody::Priority(voter))
+        } else if self.priority_ack {
+            Some(ExtensionBody::PriorityAck)
         } else if self.request_check {
             Some(ExtensionBody::RequestCheck)
         } else if self.contradicted {
@@ -105,7 +115,14 @@ mod tests {
             ExtensionBody::Subscribe,
             ExtensionBody::RequestCheck,
             ExtensionBody::Contradicted,
-            ExtensionBody::Priority(Announcement { priority: 3, process: 2, uptime_s: 1 }),
+            ExtensionBody::Priority(Announcement {
+                priority: 3,
+                process: 2,
+                uptime_s: 1,
+                reached: 5,
+                members_as_of: Index(4),
+            }),
+            ExtensionBody::PriorityAck,
             ExtensionBody::DiskSpace { size: 6, available: 5, is_short: true },
             ExtensionBody::Check(Index(6)),
             ExtensionBody::Report(Index(6), Fingerprint { hash: 7, digest: Some(0) }),

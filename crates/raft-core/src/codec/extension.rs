@@ -20,6 +20,7 @@ const REPORT_DIGEST: u64 = 7;
 const DISK_SPACE: u64 = 8;
 const PRIORITY: u64 = 9;
 const CONTRADICTED: u64 = 10;
+const PRIORITY_ACK: u64 = 11;
 
 pub(super) fn put_extension(out: &mut Vec<u8>, extension: &Extension) {
     let Extension { cluster, from, incarnation, to, term, body } = *extension;
@@ -45,9 +46,11 @@ pub(super) fn put_extension(out: &mut Vec<u8>, extension: &Extension) {
         ExtensionBody::DiskSpace { size, available, is_short } => {
             put_numbers(out, &[DISK_SPACE, size, available, is_short.into()]);
         }
-        ExtensionBody::Priority(Announcement { priority, process, uptime_s }) => {
-            put_numbers(out, &[PRIORITY, priority.into(), process, uptime_s]);
+        ExtensionBody::Priority(voter) => {
+            put_numbers(out, &[PRIORITY, voter.priority.into(), voter.process, voter.uptime_s]);
+            put_numbers(out, &[voter.reached, voter.members_as_of.0]);
         }
+        ExtensionBody::PriorityAck => put_numbers(out, &[PRIORITY_ACK]),
     }
 }
 
@@ -88,7 +91,10 @@ pub(super) fn take_extension(from: &mut Bytes) -> Option<Extension> {
                 priority: take_u64(from)?.try_into().ok()?,
                 process: take_u64(from)?,
                 uptime_s: take_u64(from)?,
+                reached: take_u64(from)?,
+                members_as_of: Index(take_u64(from)?),
             }),
+            PRIORITY_ACK => ExtensionBody::PriorityAck,
             _ => return None,
         },
     })

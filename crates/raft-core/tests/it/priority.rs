@@ -68,6 +68,11 @@ impl World {
         }
     }
 
+    fn unreached(&self) -> Option<Vec<NodeId>> {
+        let leader = &self.cluster.nodes[&NodeId(self.leader()?)];
+        leader.pending_handover().map(|handover| handover.unreached)
+    }
+
     /// Sends a request to the leader.
     fn request(&mut self, input: impl FnOnce(Token) -> Input) {
         self.requests += 1;
@@ -241,6 +246,8 @@ fn handover_waits_for_a_membership_change() {
     world.cluster.join(NodeId(4));
     world.run_ms(1000);
     assert_eq!(world.cluster.nodes[&NodeId(1)].membership().voters.len(), 4);
+    // The settle time starts again when n3 reaches the new member.
+    world.run_ms(3000);
     assert_eq!(world.leaders, [3, 1, 3]);
 }
 
@@ -270,4 +277,28 @@ fn withdrawn_priority_attracts_no_leadership() {
     world.restart(3);
     world.run_ms(10_000);
     assert_eq!(world.leaders, [3, 1]);
+}
+
+#[test]
+fn handover_waits_until_the_target_reaches_every_member_that_the_leader_reaches() {
+    for link in [(NodeId(1), NodeId(3)), (NodeId(3), NodeId(1))] {
+        for is_member_stopped in [false, true] {
+            let mut world = World::new(&[9, 5, 0]);
+            world.kill(1);
+            world.run_ms(10_000);
+            world.cluster.cuts.insert(link);
+            world.cluster.start(NodeId(1));
+            world.run_ms(30_000);
+            assert_eq!(world.leaders, [1, 2]);
+            assert_eq!(world.unreached(), Some(vec![NodeId(3)]));
+
+            if is_member_stopped {
+                world.kill(3);
+            } else {
+                world.cluster.cuts.clear();
+            }
+            world.run_ms(10_000);
+            assert_eq!((world.unreached(), world.leaders), (None, vec![1, 2, 1]));
+        }
+    }
 }

@@ -118,6 +118,7 @@ impl<S: StateMachine> Replica<S> {
             | ExtensionBody::Subscribe
             | ExtensionBody::DiskSpace { .. }
             | ExtensionBody::Priority(_)
+            | ExtensionBody::PriorityAck
             | ExtensionBody::Contradicted => (),
         }
     }
