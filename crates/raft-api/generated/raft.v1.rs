@@ -335,6 +335,24 @@ pub struct StatusResponse {
     /// See SetConfigurationRequest.
     #[prost(uint64, repeated, tag = "40")]
     pub future_voters: ::prost::alloc::vec::Vec<u64>,
+    #[prost(enumeration = "ServingState", tag = "41")]
+    pub state: i32,
+    /// On the leader: why the voter with the highest priority has not taken over. Unset if no
+    /// voter has a higher priority than the leader.
+    #[prost(message, optional, tag = "42")]
+    pub pending_handover: ::core::option::Option<PendingHandover>,
+}
+/// A voter that outranks the leader.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct PendingHandover {
+    #[prost(uint64, tag = "1")]
+    pub to: u64,
+    /// The members that the leader reaches, and this voter does not.
+    #[prost(uint64, repeated, tag = "2")]
+    pub unreached: ::prost::alloc::vec::Vec<u64>,
+    /// How much longer the voter must stay healthy. Unset while it is not.
+    #[prost(uint64, optional, tag = "3")]
+    pub wait_ms: ::core::option::Option<u64>,
 }
 /// A stage of a write, as measured by this node.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
@@ -586,6 +604,65 @@ impl MemberRole {
             "MEMBER_ROLE_VOTER" => Some(Self::Voter),
             "MEMBER_ROLE_LEARNER" => Some(Self::Learner),
             "MEMBER_ROLE_OUTGOING" => Some(Self::Outgoing),
+            _ => None,
+        }
+    }
+}
+/// Whether a node serves, or the most important reason why it does not.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, ::prost::Enumeration)]
+#[repr(i32)]
+pub enum ServingState {
+    Unspecified = 0,
+    Serving = 1,
+    /// The node has not caught up since it started.
+    Starting = 2,
+    /// The node does not count in its intended role yet.
+    Joining = 3,
+    /// The node has a leader, but is far behind it.
+    Lagging = 4,
+    /// The node has had no leader for three election timeouts.
+    CutOff = 5,
+    /// See `is_disputed`.
+    Disputed = 6,
+    DiskFull = 7,
+    DiskStalled = 8,
+    Removed = 9,
+    Stopping = 10,
+}
+impl ServingState {
+    /// String value of the enum field names used in the ProtoBuf definition.
+    ///
+    /// The values are not transformed in any way and thus are considered stable
+    /// (if the ProtoBuf definition does not change) and safe for programmatic use.
+    pub fn as_str_name(&self) -> &'static str {
+        match self {
+            Self::Unspecified => "SERVING_STATE_UNSPECIFIED",
+            Self::Serving => "SERVING_STATE_SERVING",
+            Self::Starting => "SERVING_STATE_STARTING",
+            Self::Joining => "SERVING_STATE_JOINING",
+            Self::Lagging => "SERVING_STATE_LAGGING",
+            Self::CutOff => "SERVING_STATE_CUT_OFF",
+            Self::Disputed => "SERVING_STATE_DISPUTED",
+            Self::DiskFull => "SERVING_STATE_DISK_FULL",
+            Self::DiskStalled => "SERVING_STATE_DISK_STALLED",
+            Self::Removed => "SERVING_STATE_REMOVED",
+            Self::Stopping => "SERVING_STATE_STOPPING",
+        }
+    }
+    /// Creates an enum from field names used in the ProtoBuf definition.
+    pub fn from_str_name(value: &str) -> ::core::option::Option<Self> {
+        match value {
+            "SERVING_STATE_UNSPECIFIED" => Some(Self::Unspecified),
+            "SERVING_STATE_SERVING" => Some(Self::Serving),
+            "SERVING_STATE_STARTING" => Some(Self::Starting),
+            "SERVING_STATE_JOINING" => Some(Self::Joining),
+            "SERVING_STATE_LAGGING" => Some(Self::Lagging),
+            "SERVING_STATE_CUT_OFF" => Some(Self::CutOff),
+            "SERVING_STATE_DISPUTED" => Some(Self::Disputed),
+            "SERVING_STATE_DISK_FULL" => Some(Self::DiskFull),
+            "SERVING_STATE_DISK_STALLED" => Some(Self::DiskStalled),
+            "SERVING_STATE_REMOVED" => Some(Self::Removed),
+            "SERVING_STATE_STOPPING" => Some(Self::Stopping),
             _ => None,
         }
     }
@@ -4475,7 +4552,7 @@ pub struct ClusterMembers {
     /// Empty if the node is waiting to join.
     #[prost(message, repeated, tag = "4")]
     pub members: ::prost::alloc::vec::Vec<ClusterMember>,
-    /// Whether the node cannot keep up with the log, or its disk is slow.
+    /// Whether the node is not serving, or its disk is slow.
     #[prost(bool, tag = "6")]
     pub has_trouble: bool,
     /// The index of the entry that contains the list.

@@ -1,6 +1,6 @@
 //! Operator warnings derived from a node's status.
 
-use crate::pb::{DiskSpace, StatusResponse};
+use crate::pb::{DiskSpace, ServingState, StatusResponse};
 
 /// The advice for a node that other machines can reach without TLS.
 pub const USE_TLS: &str = "docs/guides/tls.md shows how to enable TLS";
@@ -43,11 +43,39 @@ pub fn full_disk(status: &StatusResponse) -> Option<String> {
     (!status.removed).then_some(warning)
 }
 
-/// Describes a member that is turning its clients away.
-pub fn shedding(status: &StatusResponse) -> Option<String> {
+/// Describes a member that is turning its clients away, or serves them old data. The other states
+/// have more specific warnings.
+pub fn not_serving(status: &StatusResponse) -> Option<String> {
     let StatusResponse { node_id, shedding_reason: reason, .. } = status;
-    (!reason.is_empty())
-        .then(|| format!("n{node_id} is turning clients away to the other nodes, because {reason}"))
+    match status.state() {
+        ServingState::Removed => None,
+        _ if !reason.is_empty() => {
+            Some(format!("n{node_id} is turning clients away to the other nodes, because {reason}"))
+        }
+        ServingState::Lagging => Some(format!(
+            "n{node_id} is lagging behind the leader: its serializable reads and watches are late"
+        )),
+        _ => None,
+    }
+}
+
+impl ServingState {
+    /// The name that users see. `None` if the node is too old to report its state.
+    pub fn name(self) -> Option<&'static str> {
+        Some(match self {
+            Self::Unspecified => return None,
+            Self::Serving => "serving",
+            Self::Starting => "starting",
+            Self::Joining => "joining",
+            Self::Lagging => "lagging",
+            Self::CutOff => "cut off",
+            Self::Disputed => "disputed",
+            Self::DiskFull => "disk full",
+            Self::DiskStalled => "disk stalled",
+            Self::Removed => "removed",
+            Self::Stopping => "stopping",
+        })
+    }
 }
 
 #[cfg(test)]

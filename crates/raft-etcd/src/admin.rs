@@ -62,7 +62,7 @@ impl AdminService {
         let leader = self.0.view().leader;
         let local_id = self.0.settings().member_id;
         let mut is_full = self.0.node().quota().is_full;
-        if leader.is_ok() {
+        if leader.is_some() {
             let now = Instant::now();
             let timeout =
                 self.0.settings().election_timeout.min(deadline.saturating_duration_since(now) / 2);
@@ -137,7 +137,7 @@ impl Maintenance for AdminService {
         let quota = self.0.node().quota();
         let bytes = i64::try_from(quota.bytes.max(DB_SIZE_MIN)).unwrap_or(i64::MAX);
         let errors = [
-            leader.is_err().then(|| Status::from(NodeError::NoLeader).message().to_owned()),
+            leader.is_none().then(|| Status::from(NodeError::NoLeader).message().to_owned()),
             alarm.map(|alarm| format!("memberID:{} alarm:NOSPACE ", alarm.member_id)),
             status.trouble,
         ];
@@ -201,7 +201,7 @@ impl Maintenance for AdminService {
         let target = request.get_ref().target_id;
         let node = self.0.node();
         let local_id = self.0.settings().member_id;
-        if self.0.view().leader != Ok(local_id) {
+        if self.0.view().leader != Some(local_id) {
             return Err(etcd_error(Code::FailedPrecondition, "not leader"));
         }
         if !node

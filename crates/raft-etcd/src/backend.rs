@@ -11,7 +11,7 @@ use raft_kv::request::{Request, Response, StoreError};
 use raft_kv::{ReadBudget, Store};
 use raft_rpc::{LimitedSemaphore, ResponseBudget};
 use tokio::sync::{Mutex, OwnedSemaphorePermit, oneshot, watch};
-use tokio::time::{Instant, sleep_until, timeout_at};
+use tokio::time::{Instant, timeout_at};
 use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
 use tonic::Status;
@@ -33,10 +33,6 @@ use raft_kv::request::{Author, attribute};
 
 /// The most prefixes in a usage report.
 const USAGE_PREFIXES_MAX: u32 = 1000;
-
-/// Calls with etcd's `hasleader` (require-leader) metadata fail once the node has been leaderless
-/// for this many election timeouts. The delay lets them survive a short election.
-const LEADERLESS_TIMEOUTS: u32 = 3;
 
 /// The budget for a medium read, the second of the three tiers in [`Backend::read`]. It takes a few
 /// milliseconds at most. Medium reads have their own threads, so they never wait behind a more
@@ -261,15 +257,14 @@ impl Backend {
         async move { if is_required { backend.leader_lost().await } else { pending().await } }
     }
 
-    /// Fails if there is no leader and none is elected soon.
+    /// Fails if the node is behind, or has no leader and none is elected soon.
     pub(crate) async fn require_leader(&self, deadline: Instant) -> Result<(), NodeError> {
-        let Err(since) = self.view().leader else { return Ok(()) };
         let mut view = self.node().view().clone();
-        let elected = view.wait_for(|view| view.leader.is_ok());
-        match timeout_at(deadline.min(self.leaderless_deadline(since)), elected).await {
-            Ok(Ok(_)) => Ok(()),
+        let decided = view.wait_for(|view| view.leader.is_some() || view.is_behind);
+        match timeout_at(deadline, decided).await {
+            Ok(Ok(view)) if !view.is_behind => Ok(()),
             Ok(Err(_closed)) => Err(NodeError::Stopped),
-            Err(_elapsed) => Err(NodeError::NoLeader),
+            Ok(Ok(_)) | Err(_) => Err(NodeError::NoLeader),
         }
     }
 
@@ -529,24 +524,11 @@ impl Backend {
         }
     }
 
-    /// Waits until the node has had no leader for longer than a short election.
+    /// Waits until the node is [behind](View::is_behind).
     pub(crate) async fn leader_lost(&self) -> NodeError {
         let mut view = self.node().view().clone();
-        loop {
-            let since = view.borrow_and_update().leader.err();
-            let deadline = since.map_or_else(Instant::now, |since| self.leaderless_deadline(since));
-            tokio::select! {
-                biased;
-                changed = view.changed() => if changed.is_err() {
-                    return NodeError::Stopped;
-                },
-                () = sleep_until(deadline), if since.is_some() => return NodeError::NoLeader,
-            }
-        }
-    }
-
-    fn leaderless_deadline(&self, since: Instant) -> Instant {
-        since + LEADERLESS_TIMEOUTS * self.settings().election_timeout
+        let behind = view.wait_for(|view| view.is_behind).await;
+        if behind.is_ok() { NodeError::NoLeader } else { NodeError::Stopped }
     }
 }
 

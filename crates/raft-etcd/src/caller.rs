@@ -40,7 +40,7 @@ pub struct Client {
     pub token: Option<TokenHash>,
     /// The call's connection.
     pub connection: Arc<ConnectionInfo>,
-    /// Cancels streams and blocking calls on shutdown, and when certificates change.
+    /// Cancels streams and blocking calls before their connection closes.
     pub stop: CancellationToken,
     /// How long the call waited to be authorized.
     pub admission_delay: Duration,

@@ -58,7 +58,7 @@ pub(crate) async fn run(backend: Backend, retention: Retention) {
         match backend.peek(read).await {
             Ok((Ok(()), revision, compacted)) => {
                 let oldest = schedule.oldest_to_retain(Instant::now(), revision);
-                let is_leader = backend.view().leader == Ok(backend.settings().member_id);
+                let is_leader = backend.view().leader == Some(backend.settings().member_id);
                 // There is no history before revision 1.
                 if is_leader && compacted.max(1) < oldest {
                     compact(&backend, oldest).await;

@@ -74,6 +74,11 @@ impl Backend {
             || gateway_path(head).is_some()
     }
 
+    /// The path of the gRPC method that a JSON request calls.
+    pub fn json_method(head: &Parts) -> Option<&'static str> {
+        gateway_path(head).and_then(paths::grpc_path)
+    }
+
     /// Serves a JSON request. `handler` is the client's gRPC handler.
     pub async fn serve_json(
         &self,
@@ -190,7 +195,7 @@ async fn admit(handler: &(impl Handler + Sync), head: &Parts) -> Result<Admitted
         return Err(Status::permission_denied("requests with an Origin header are not allowed"));
     }
     let unknown = || Status::not_found("Not Found");
-    let path = gateway_path(head).and_then(paths::grpc_path).ok_or_else(unknown)?;
+    let path = Backend::json_method(head).ok_or_else(unknown)?;
     if head.method != Method::POST {
         return Err(Status::unimplemented("Method Not Allowed"));
     }

@@ -239,7 +239,7 @@ impl KvCall {
     ) -> Result<Reply, CallError> {
         let backend = &self.encoder.backend;
         // Box the rare paths, so that they do not enlarge the future of every call.
-        if self.requires_leader && backend.view().leader.is_err() {
+        if self.requires_leader && (backend.view().leader.is_none() || backend.view().is_behind) {
             Box::pin(backend.require_leader(self.deadline.response)).await?;
         }
         let request = match method {

@@ -14,7 +14,7 @@ impl Backend {
         query: LeaderQuery,
         deadline: Instant,
     ) -> Result<LeaderAnswer, NodeError> {
-        let is_leader = || self.view().leader == Ok(self.settings().member_id);
+        let is_leader = || self.view().leader == Some(self.settings().member_id);
         if !is_leader() {
             return Err(NodeError::NoLeader);
         }

@@ -110,7 +110,7 @@ impl LockService {
         // Wait for a leader here, where cancellation is still immediate. After its first write, the
         // call's task must stay alive to remove the key, and such tasks would pile up during an
         // outage.
-        if self.backend.view().leader.is_err() {
+        if self.backend.view().leader.is_none() {
             let elected = read_with_retries(&self.backend, |_, _| Ok(()));
             timeout_at(caller.write_deadline.send, elected)
                 .await

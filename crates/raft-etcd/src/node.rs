@@ -146,10 +146,13 @@ pub enum Freshness {
 /// A node's view of the leader and term.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct View {
-    /// The leader's ID, or the time at which the node became leaderless.
-    pub leader: Result<u64, Instant>,
+    /// The leader's ID.
+    pub leader: Option<u64>,
     /// The current term.
     pub term: u64,
+    /// Whether the node has had no leader for longer than a short election, or is far behind it.
+    /// Calls with etcd's `hasleader` (require-leader) metadata then fail.
+    pub is_behind: bool,
 }
 
 /// A node's quota usage.

@@ -15,7 +15,7 @@ use raft_kv::request::{Request, Response, StoreError};
 use raft_kv::{MACHINE_VERSION_MAX, Store};
 use tokio::sync::{oneshot, watch};
 use tokio::task::JoinSet;
-use tokio::time::{Instant, timeout_at};
+use tokio::time::{Instant, sleep, timeout_at};
 use tokio_util::sync::CancellationToken;
 use tonic::service::Routes;
 
@@ -28,6 +28,9 @@ use crate::{
 pub(crate) const MEMBER_ID: u64 = 1;
 pub(crate) const CLUSTER_ID: u64 = 77;
 
+/// How long a node has no leader before it is behind: three election timeouts.
+const CUT_OFF_DELAY: Duration = Duration::from_secs(3);
+
 /// A node that applies each write immediately, as long as it has a leader.
 #[derive(Debug)]
 pub(crate) struct MemoryNode {
@@ -38,6 +41,7 @@ pub(crate) struct MemoryNode {
     auth_sender: watch::Sender<Arc<Auth>>,
     auth: watch::Receiver<Arc<Auth>>,
     has_caught_up: AtomicBool,
+    timers: Mutex<JoinSet<()>>,
     pub(crate) free_memory: AtomicU64,
     pub(crate) replaces_store: AtomicBool,
     /// The reasons that were logged.
@@ -133,8 +137,16 @@ impl MemoryNode {
     pub(crate) fn set_leader(&self, leader: Option<u64>) {
         self.has_caught_up.fetch_or(leader.is_some(), Ordering::Relaxed);
         self.view_sender.send_modify(|view| {
-            *view = View { leader: leader.ok_or_else(Instant::now), term: view.term + 1 };
+            *view = View { leader, term: view.term + 1, is_behind: false };
         });
+        if leader.is_none() {
+            let term = self.view.borrow().term;
+            let view = self.view_sender.clone();
+            self.timers.lock().spawn(async move {
+                sleep(CUT_OFF_DELAY).await;
+                view.send_modify(|view| view.is_behind |= view.term == term);
+            });
+        }
     }
 
     /// From now on, each write waits for [`MemoryNode::finish_write`].
@@ -166,7 +178,7 @@ impl MemoryNode {
 
     async fn leader(&self, deadline: Instant) -> Result<(), NodeError> {
         let mut view = self.view.clone();
-        let elected = timeout_at(deadline, view.wait_for(|view| view.leader.is_ok())).await;
+        let elected = timeout_at(deadline, view.wait_for(|view| view.leader.is_some())).await;
         elected.map(drop).or(Err(NodeError::NoLeader))
     }
 }
@@ -348,7 +360,8 @@ impl Fixture {
         };
         change(&mut settings);
 
-        let (view_sender, view) = watch::channel(View { leader: Ok(MEMBER_ID), term: 1 });
+        let (view_sender, view) =
+            watch::channel(View { leader: Some(MEMBER_ID), term: 1, is_behind: false });
         let (auth_sender, auth) = watch::channel(Arc::default());
         let node = Arc::new(MemoryNode {
             store: Mutex::default(),
@@ -358,6 +371,7 @@ impl Fixture {
             auth_sender,
             auth,
             has_caught_up: AtomicBool::new(true),
+            timers: Mutex::default(),
             free_memory: AtomicU64::new(u64::MAX),
             replaces_store: AtomicBool::new(false),
             failed_reads: Mutex::default(),

@@ -36,6 +36,7 @@ mod peers;
 mod pressure;
 mod readmission;
 mod request;
+mod serving;
 mod shutdown;
 mod submission;
 mod subscriptions;
@@ -54,7 +55,7 @@ use self::disk_sizes::DiskSizes;
 use self::eviction::EvictionRound;
 pub use self::gauge::{Gauge, MemoryAction};
 use self::health::Health;
-pub use self::health::{RECOVERY_TIME, Trouble};
+pub use self::health::RECOVERY_TIME;
 use self::held_appends::HeldAppends;
 pub use self::held_appends::INFLIGHT_BYTES_MAX;
 use self::in_flight::InFlight;
@@ -69,6 +70,8 @@ pub use self::request::{
     ClientRequest, DELAY_MAX_DEFAULT, Operation, REQUEST_OVERHEAD_BYTES, Rejection,
     SMALL_REQUEST_BYTES_MAX, Write, Writes,
 };
+use self::serving::Others;
+pub use self::serving::{ClientPolicy, MemberStatus, Serving, ServingState, Survey};
 use self::shutdown::Shutdown;
 use self::subscriptions::Subscriptions;
 use self::watchdog::Watchdog;
@@ -113,6 +116,10 @@ pub struct Driver<S: StateMachine> {
     wal_watchdog: Watchdog,
     snapshot_watchdog: Watchdog,
     health: Health,
+    serving: Serving,
+    /// Whether the node has been in [`ServingState::Serving`] since it started.
+    has_served: bool,
+    others: Others,
     shutdown: Option<Shutdown>,
     /// See [`Driver::set_time_offset`].
     time_offset_ms: u64,
@@ -233,6 +240,9 @@ impl<S: StateMachine> Driver<S> {
             wal_watchdog: Watchdog::default(),
             snapshot_watchdog: Watchdog::default(),
             health: Health::default(),
+            serving: Serving::at_start(MemberStatus::Waiting),
+            has_served: false,
+            others: Others::default(),
             shutdown: None,
             time_offset_ms: 0,
             submitted: Vec::new(),
@@ -315,6 +325,7 @@ impl<S: StateMachine> Driver<S> {
         }
         self.send_first_heartbeat(now);
         self.readmit(now, env);
+        self.measure_lag(now);
     }
 
     /// Applies the committed entries, and takes the effects since the last turn.
@@ -332,12 +343,13 @@ impl<S: StateMachine> Driver<S> {
         if let Some(persist) = &turn.persist {
             self.wal_watchdog.record_started(self.replica_time(now), persist.seq);
         }
+        self.update_health(self.replica_time(now), &mut turn);
+        self.update_serving(self.replica_time(now), env);
         for response in &turn.answers {
             if let Some(commit_time) = self.in_flight.complete(now, response) {
                 self.delayed.record_commit_time(commit_time);
             }
         }
-        self.update_health(now);
         self.leader = self.replica.node().leader();
         self.is_transferring = self.replica.node().successor().is_some();
         Effects {
@@ -365,9 +377,13 @@ impl<S: StateMachine> Driver<S> {
     /// When the driver must wake up if no input arrives. Any later time counts as a pause.
     pub fn next_deadline(&mut self, now: Instant) -> Instant {
         self.advance_clock(now);
-        let watchdogs = [&self.wal_watchdog, &self.snapshot_watchdog].map(Watchdog::next_deadline);
+        let timers = [
+            self.wal_watchdog.next_deadline(),
+            self.snapshot_watchdog.next_deadline(),
+            self.health.next_deadline(self.replica.node().config()),
+        ];
         let replica_deadline =
-            watchdogs.into_iter().flatten().fold(self.replica.next_deadline(), Instant::min);
+            timers.into_iter().flatten().fold(self.replica.next_deadline(), Instant::min);
         let awaits_capacity = !self.delayed.is_empty() || !self.held_appends.is_empty();
         let deadlines = [
             self.parked.next_deadline(),

@@ -264,6 +264,11 @@ impl<S: StateMachine> Replica<S> {
         self.read(now, token, ReadKind::Machine, consistency);
     }
 
+    /// An empty linearizable read. The response carries the applied index.
+    pub(crate) fn catch_up(&mut self, now: Instant, token: Token) {
+        self.read(now, token, ReadKind::Applied, Consistency::Linearizable);
+    }
+
     /// Passes on the commit index reported by a node in `term`. The response carries the applied
     /// index after the next turn, which is lower if the replica is missing those entries.
     pub fn learn_commit(&mut self, now: Instant, token: Token, index: Index, term: Term) {

@@ -1,6 +1,8 @@
 //! The status of a replica.
 
-use raft_core::{Incarnation, Index, Instant, Membership, Node, NodeId, RoleName, Term};
+use raft_core::{
+    Incarnation, Index, Instant, Membership, Node, NodeId, PendingHandover, RoleName, Term,
+};
 
 /// The status of a replica.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -40,6 +42,8 @@ pub struct Status {
     pub is_in_doubt: bool,
     /// The leader's view of its peers. Empty on other nodes.
     pub peers: Vec<PeerStatus>,
+    /// See [`Node::pending_handover`].
+    pub pending_handover: Option<PendingHandover>,
     /// Number of open sessions.
     pub sessions: u64,
     /// Number of writes deduplicated since startup.
@@ -102,6 +106,7 @@ impl Status {
             is_disputed: false,
             is_in_doubt: node.is_in_doubt(),
             peers: peers.collect(),
+            pending_handover: node.pending_handover(),
             sessions: 0,
             duplicates: 0,
             items: 0,

@@ -50,7 +50,6 @@ use tokio_util::sync::{CancellationToken, WaitForCancellationFuture};
 use self::bootstrap::Electorate;
 pub(crate) use self::events::Counters;
 use self::events::Reporter;
-use self::health::LeaderCommit;
 pub(crate) use self::health::{HealthQuery, NodeHealth};
 pub(crate) use self::history_loss::HistoryLoss;
 use self::inspections::StoreGauges;
@@ -101,8 +100,6 @@ pub(crate) struct EventLoop<S: StateMachine> {
     /// The last log index at startup.
     last_index_at_startup: Index,
     audit_log: crate::security::audit::AuditLog,
-    /// The commit index reported by leaders, which health checks use to detect lag.
-    leader_commit: LeaderCommit,
     /// When the first entries from a leader arrived in this turn, if there were any.
     entries_arrived_at: Option<StdInstant>,
     /// The commit index before this turn.
@@ -208,7 +205,6 @@ impl<S: StateMachine> EventLoop<S> {
             pending_wal_jobs: Vec::new(),
             has_queued_messages: false,
             pending_queries: Vec::new(),
-            leader_commit: LeaderCommit::default(),
             entries_arrived_at: None,
             committed: Index(0),
             stop_serving,
@@ -441,6 +437,7 @@ impl<S: StateMachine> EventLoop<S> {
                     self.electorate.excused_by_operator = nodes;
                     send_reply(reply, ());
                 }
+                LoopQuery::Survey(survey) => self.driver.record_survey(now, &survey),
                 LoopQuery::CopyState(reply) => {
                     let replica = self.driver.has_caught_up().then(|| self.driver.replica());
                     send_reply(reply, replica.and_then(Replica::copy_state));
@@ -495,8 +492,9 @@ impl<S: StateMachine> EventLoop<S> {
             self.on_events(events);
         }
         self.view = self.view.with_membership(self.driver.replica().node());
-        self.view.trouble = self.driver.trouble();
+        self.view.serving = self.driver.serving();
         if self.view != before {
+            self.log_client_policy(before.serving);
             self.inbox.channels.view.send_replace(self.view);
             self.inbox.channels.signals.publish_view(self.view);
         }
@@ -504,7 +502,6 @@ impl<S: StateMachine> EventLoop<S> {
 
     fn on_events(&mut self, events: Vec<Event>) {
         for event in &events {
-            self.leader_commit.on_event(event, self.driver.replica().node().leader());
             if let Event::MembershipChanged { membership } = event {
                 self.outputs.address_book.update_members(membership);
             }
@@ -519,9 +516,6 @@ impl<S: StateMachine> EventLoop<S> {
         }
         if self.view.role == RoleName::PreCandidate && view.role != RoleName::PreCandidate {
             self.outputs.peers.withdraw_pre_votes();
-        }
-        if view.leader != self.view.leader {
-            self.leader_commit.on_new_leader();
         }
         self.view = view;
     }
@@ -565,7 +559,6 @@ impl<S: StateMachine> EventLoop<S> {
     fn on_messages(&mut self, now: Instant, batch: Vec<Message>) {
         self.update_electorate();
         for message in batch {
-            self.leader_commit.on_message(&message);
             self.outputs.peers.record_reply(&message);
             if matches!(&message.body, Body::Append(append) if !append.entries.is_empty()) {
                 self.entries_arrived_at.get_or_insert_with(StdInstant::now);

@@ -24,10 +24,10 @@ use std::task::{Context, Poll, ready};
 use bytes::Bytes;
 use futures_util::{TryFutureExt as _, future};
 use raft_core::{Index, MembershipChange, Node, NodeId, RoleName, Term};
-use raft_replica::driver::Trouble;
 pub(crate) use raft_replica::driver::{
     DELAY_MAX_DEFAULT, Operation, SMALL_REQUEST_BYTES_MAX, Write,
 };
+use raft_replica::driver::{MemberStatus, Serving, Survey};
 use raft_replica::{
     Backup, Consistency, FORMAT_VERSION_MAX, Owner, SessionHeader, StateCopy, Status,
 };
@@ -79,6 +79,8 @@ pub(crate) enum LoopQuery {
     TimeOffset(u64, oneshot::Sender<()>),
     /// Lets the first election proceed without these nodes.
     Excuse(BTreeSet<NodeId>, oneshot::Sender<()>),
+    /// Reports whether the other members serve.
+    Survey(Survey),
     /// Requests a copy of the state, if it is intact and has been up to date since the start.
     CopyState(oneshot::Sender<Option<StateCopy>>),
     /// Reads the state machine. While a snapshot is being installed, the event loop drops the
@@ -89,29 +91,17 @@ pub(crate) enum LoopQuery {
 /// Called with the applied index and the state machine.
 type MachineReader = Box<dyn FnOnce(Index, &dyn Any) + Send>;
 
-/// This node's view of the leader and the membership.
+/// This node's view of the leader, the membership and itself.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[expect(clippy::struct_excessive_bools, reason = "the conditions overlap")]
 pub(crate) struct NodeView {
     pub(crate) role: RoleName,
     pub(crate) term: Term,
     pub(crate) leader: Option<NodeId>,
-    /// Whether this node belongs to the cluster.
-    pub(crate) is_member: bool,
-    /// Whether this node is listed as a member, but does not have that member's data directory.
-    pub(crate) has_lost_data: bool,
-    /// Whether this node was added, but its log does not reach that entry yet.
-    pub(crate) is_joining: bool,
-    /// See [`Node::awaits_promotion`].
-    pub(crate) awaits_promotion: bool,
-    /// Whether this node was a member and no longer is.
-    pub(crate) removed: bool,
     /// Whether this node is a follower that forms a quorum with its leader.
     pub(crate) may_commit: bool,
     /// The log index of the active configuration.
     pub(crate) members_as_of: Index,
-    /// Why this node cannot keep up with the log.
-    pub(crate) trouble: Option<Trouble>,
+    pub(crate) serving: Serving,
 }
 
 /// The event loop's ends of the channels to a [`Handle`].
@@ -130,53 +120,57 @@ const REQUESTS_MAX: usize = 8192;
 const QUERIES_MAX: usize = 64;
 
 impl NodeView {
-    /// Creates the view of this node.
+    /// Creates the view of a node that has just started.
     pub(crate) fn from_node(node: &Node) -> Self {
+        let member = MemberStatus::of(node, raft_api::contact::is_future_voter);
         let view = Self {
             role: node.role(),
             term: node.term(),
             leader: node.leader(),
-            removed: false,
-            is_member: false,
-            is_joining: false,
-            awaits_promotion: false,
-            has_lost_data: false,
             may_commit: false,
             members_as_of: Index(0),
-            trouble: None,
+            serving: Serving::at_start(member),
         };
         view.with_membership(node)
     }
 
+    /// The view of a member that serves.
+    #[cfg(test)]
+    pub(crate) fn of_member(role: RoleName, leader: Option<NodeId>) -> Self {
+        use raft_replica::driver::{ClientPolicy, ServingState};
+        let serving = Serving {
+            state: ServingState::Serving,
+            clients: ClientPolicy::Accept,
+            ..Serving::at_start(MemberStatus::Full)
+        };
+        Self { role, term: Term(1), leader, may_commit: false, members_as_of: Index(1), serving }
+    }
+
     /// Updates the membership fields.
     pub(crate) fn with_membership(self, node: &Node) -> Self {
-        let members = node.membership();
-        // After a restart, a node no longer knows that its removal was committed.
-        let is_listed = members.contains(node.id());
-        let is_unlisted = !members.is_empty() && !is_listed;
-        let members_as_of = node.membership_as_of().index;
-        let is_joining = node.is_joining();
-        let removed = (is_unlisted && !is_joining) || node.is_removed();
-        let is_member = !removed && is_listed;
-        // Only voters count here. A newly added learner has yet to hear from the leader that the
-        // configuration refers to its data directory.
-        let is_replacement = !node.is_own_member() && members.is_voter(node.id());
-        let awaits_first_election = node.is_bootstrapping() && node.leader().is_none();
-        let is_in_doubt = node.is_in_doubt() && !awaits_first_election;
-        let has_lost_data = is_member && (is_replacement || is_in_doubt);
         let may_commit =
             node.leader().is_some_and(|id| id != node.id() && node.forms_quorum_with(id));
-        let awaits_promotion = node.awaits_promotion(raft_api::contact::is_future_voter);
-        Self {
-            is_member,
-            has_lost_data,
-            is_joining,
-            awaits_promotion,
-            removed,
-            may_commit,
-            members_as_of,
-            ..self
-        }
+        Self { may_commit, members_as_of: node.membership_as_of().index, ..self }
+    }
+
+    /// Whether this node belongs to the cluster.
+    pub(crate) fn is_member(&self) -> bool {
+        self.serving.member.is_listed()
+    }
+
+    /// Whether this node was added, but its log does not reach that entry yet.
+    pub(crate) fn is_joining(&self) -> bool {
+        self.serving.member == MemberStatus::Added
+    }
+
+    /// Whether this node is listed as a member, but may not have that member's data.
+    pub(crate) fn is_in_doubt(&self) -> bool {
+        self.serving.member == MemberStatus::InDoubt
+    }
+
+    /// Whether this node was a member and no longer is.
+    pub(crate) fn is_removed(&self) -> bool {
+        self.serving.member == MemberStatus::Removed
     }
 }
 
@@ -353,6 +347,11 @@ impl Handle {
         done.await.ok()
     }
 
+    /// See [`LoopQuery::Survey`]. `None` if the node is stopping.
+    pub(crate) async fn record_survey(&self, survey: Survey) -> Option<()> {
+        self.queries.send(LoopQuery::Survey(survey)).await.ok()
+    }
+
     /// See [`LoopQuery::TimeOffset`]. `None` if the node is stopping.
     pub(crate) async fn set_time_offset(&self, ms: u64) -> Option<()> {
         let (sender, done) = oneshot::channel();
@@ -454,5 +453,3 @@ impl Handle {
 
 #[cfg(test)]
 mod tests;
-#[cfg(test)]
-mod view_tests;

@@ -4,6 +4,7 @@
 //! the result. The services also decide:
 //!
 //! * who a client is and what it may do: [`admission`], [`rbac`] and [`owners`];
+//! * when a connection closes because this node does not serve: [`dismissal`];
 //! * whether to forward a request to the leader or retry it: [`forwarding`];
 //! * which configuration results from an etcd membership change: [`members`];
 //! * whether this node may bootstrap a cluster: [`lifecycle`].
@@ -17,6 +18,7 @@ pub(crate) mod backup;
 pub(crate) mod calls;
 pub(crate) mod clients;
 pub(crate) mod cluster;
+mod dismissal;
 mod etcd;
 pub(crate) mod forwarding;
 pub(crate) mod health;
@@ -33,14 +35,13 @@ pub(crate) mod peer;
 #[cfg(test)]
 mod proto_tests;
 mod rbac;
-mod readiness;
 mod relay;
 pub(crate) mod request_stream;
 mod route_table;
 pub(crate) mod routes;
 mod session_pool;
 pub(crate) mod set_aside;
-mod shedding;
+mod survey;
 
 use std::any::TypeId;
 use std::path::PathBuf;
@@ -331,7 +332,7 @@ impl ServiceContext {
                     Some(leader) => {
                         (pb::Refusal::NotLeader, format!("{me} is not the leader, {leader} is"))
                     }
-                    None if view.removed => (pb::Refusal::Removed, self.removed_message()),
+                    None if view.is_removed() => (pb::Refusal::Removed, self.removed_message()),
                     None => (
                         pb::Refusal::NotLeader,
                         format!("{me} is not the leader, and no leader is known"),

@@ -16,14 +16,6 @@
       find: threshold <= disk_wait
       replace: Duration::MAX == disk_wait
 
-- name: a lagging node keeps its clients
-  found_by:
-    - test raft-replica driver::health::tests::only_a_long_lag_of_a_running_node_is_trouble
-  places:
-    - file: crates/raft-replica/src/driver/health.rs
-      find: threshold <= lag
-      replace: Duration::MAX == lag
-
 - name: a node takes clients again as soon as its disk works
   found_by:
     - simulation

@@ -144,3 +144,11 @@
     - file: crates/raft-core/src/priority.rs
       find: let reaches_all = self.unreached_by(id).is_empty();
       replace: let reaches_all = true;
+
+- name: a stopping leader chooses a voter that cannot reach a member
+  found_by:
+    - simulation
+  places:
+    - file: crates/raft-core/src/transfer.rs
+      find: '(self.unreached_by(*id).is_empty(), '
+      replace: '(true, '

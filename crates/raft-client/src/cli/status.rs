@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 use std::io;
 use std::time::{Duration, SystemTime};
 
-use raft_api::pb::{Role, StatusResponse};
+use raft_api::pb::{PendingHandover, Role, StatusResponse};
 use raft_console::numbers::micros;
 use raft_console::units::HumanDuration;
 use raft_sdk::internal::{NodeStatus, health};
@@ -155,14 +155,32 @@ fn priorities(reports: &[&StatusResponse]) -> String {
     let Some(highest) = highest.filter(|report| report.priority > 0) else { return String::new() };
     let items = voters.iter().map(|report| format!("n{} {}", report.node_id, report.priority));
     let list = format!("priorities: {}\n", items.collect::<Vec<_>>().join(", "));
-    if health::leader(reports).is_none_or(|leader| leader.priority >= highest.priority) {
-        return list;
+    match health::leader(reports) {
+        Some(leader) if leader.priority < highest.priority => {
+            let id = highest.node_id;
+            let handover = leader.pending_handover.as_ref().filter(|handover| handover.to == id);
+            format!("{list}n{id} {}\n", why_not_leader(handover))
+        }
+        _ => list,
     }
-    format!(
-        "{list}n{} takes over once it has been healthy for 3 s, or for up to 10 min if it has \
-         repeatedly failed or lost leadership\n",
-        highest.node_id
-    )
+}
+
+/// Completes a sentence about the voter with the highest priority.
+fn why_not_leader(handover: Option<&PendingHandover>) -> String {
+    match handover {
+        Some(PendingHandover { unreached, .. }) if !unreached.is_empty() => format!(
+            "does not take over, because it cannot reach {}, which the leader can: check the \
+             connections between their peer ports",
+            health::names(unreached)
+        ),
+        Some(PendingHandover { wait_ms: Some(ms), .. }) => {
+            let wait = Duration::from_secs(ms.div_ceil(1000).max(1));
+            format!("takes over in {} if it stays healthy", humantime::format_duration(wait))
+        }
+        _ => "does not take over until it is connected to the leader, up to date, and has a \
+              working disk"
+            .to_owned(),
+    }
 }
 
 /// If the nodes belong to several clusters, a line with the random ID and the nodes of each
@@ -217,6 +235,7 @@ fn node_json(node: &NodeStatus, survey: &Survey, commit: u64) -> Value {
         "addr": node.addr,
         "error": fault.map(|fault| json!({ "kind": fault.kind.name(), "message": fault.to_string() })),
         "role": report.map(|status| NodeRow::new(survey, node).role(status).to_ascii_lowercase()),
+        "state": report.and_then(|status| status.state().name()),
         "priority": report.map(|status| status.priority),
         "term": report.map(|status| status.term),
         "leader": report.map(|status| status.leader_id),

@@ -50,10 +50,10 @@ pub(crate) async fn run(backend: Backend) {
             result.expect("a proposal does not panic");
         }
         let view = backend.view();
-        let is_leader = view.leader == Ok(backend.settings().member_id);
+        let is_leader = view.leader == Some(backend.settings().member_id);
         let capacity = if is_leader { EXPIRIES_MAX - proposals.len() } else { 0 };
         let shared = backend.clone();
-        let term = view.leader.ok().map(|_| view.term);
+        let term = view.leader.map(|_| view.term);
         // Read the time inside this closure, while it has access to the store, so that the time is
         // later than every renewal that the store has applied.
         let tick = move |store: &Store| {

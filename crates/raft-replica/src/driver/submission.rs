@@ -5,7 +5,10 @@ use std::time::Duration;
 
 use raft_core::{Index, Instant, MembershipChange, Token};
 
-use super::{Capacity, ClientRequest, Driver, Environment, Operation, Rejection, Write};
+use super::{
+    Capacity, ClientPolicy, ClientRequest, Driver, Environment, MemberStatus, Operation, Rejection,
+    Write,
+};
 use crate::{Consistency, Refused, Request, StateMachine};
 
 /// How often to look for forwarded writes that nobody is waiting for.
@@ -16,6 +19,12 @@ impl<S: StateMachine> Driver<S> {
     pub fn request(&mut self, now: Instant, request: ClientRequest, env: &impl Environment<S>) {
         if self.rejects_for_shutdown(&request.operation) {
             self.reject(request.token, Rejection::Stopping);
+        } else if self.serving.clients == ClientPolicy::TurnAway
+            && matches!(request.operation, Operation::Query { .. })
+        {
+            // The node is no leader, so it redirects writes anyway.
+            let leader = self.leader.filter(|_| self.serving.member != MemberStatus::Removed);
+            self.reject(request.token, Rejection::Refused(Refused::NotLeader { leader }));
         } else if self.is_disk_behind() && request.operation.is_admin() {
             self.reject(request.token, Rejection::OVERLOADED);
         } else if self.must_delay(&request) {

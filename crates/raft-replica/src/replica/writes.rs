@@ -82,11 +82,6 @@ impl<S: StateMachine> Replica<S> {
         self.state.applied.term < self.node.term() || self.awaits_version()
     }
 
-    /// Whether the state includes an entry of the current leader.
-    pub(crate) fn has_applied_this_term(&self) -> bool {
-        self.node.leader().is_some() && self.state.applied.term == self.node.term()
-    }
-
     /// Whether a leader might reject this command as invalid or over quota.
     pub(crate) fn may_refuse(&self, command: &Bytes) -> bool {
         self.validate(command).is_err() || self.may_exceed_quota(command)

@@ -452,7 +452,7 @@ impl<T, D: Handler> Drop for Connection<T, D> {
 async fn negotiate<T: AsyncRead + AsyncWrite + Unpin, E>(
     socket: T,
     http_service: Option<&HttpService>,
-    readiness: Option<BoxFuture<'static, ()>>,
+    readiness: Option<BoxFuture<'static, bool>>,
     queue: &CompletionQueue<E>,
 ) -> Option<ReadAhead<T>> {
     let alpn = http_service.and_then(|service| service.handler.version);

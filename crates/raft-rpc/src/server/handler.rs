@@ -102,9 +102,9 @@ pub enum Target<M> {
 /// The hooks of one connection. By default, it has none.
 #[derive(Default)]
 pub struct Callbacks {
-    /// Resolves when the service is ready. Until then, the server completes the HTTP/2 handshake
-    /// only if the client sends a request.
-    pub readiness: Option<BoxFuture<'static, ()>>,
+    /// Resolves to whether the service is ready. Until then, the server completes the HTTP/2
+    /// handshake only if the client sends a request. If it is not ready, the connection closes.
+    pub readiness: Option<BoxFuture<'static, bool>>,
     /// Resolves when the client should make new calls on a new connection. Open calls continue.
     pub renewal: Option<BoxFuture<'static, ()>>,
     /// Resolves when the client must leave, for example because it has lost permissions. The server

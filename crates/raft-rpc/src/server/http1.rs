@@ -77,7 +77,8 @@ where
         let hides_eof = Arc::clone(&hides_eof);
         service.respond(request.map(Body::new)).map(move |response| {
             hides_eof.store(false, Ordering::Relaxed);
-            Ok::<_, !>(response)
+            // On an error, hyper closes the connection without a response.
+            response.ok_or(io::Error::from(io::ErrorKind::ConnectionAborted))
         })
     });
     let mut builder = Builder::new();

@@ -28,8 +28,10 @@ use crate::budget::{Permit, RequestBudget};
 #[derive(Clone)]
 pub struct HttpHandler {
     pub(super) version: Option<Version>,
-    respond: Arc<dyn Fn(HttpRequest) -> BoxFuture<'static, Response<Body>> + Send + Sync>,
+    respond: Arc<dyn Fn(HttpRequest) -> PendingResponse + Send + Sync>,
 }
+
+type PendingResponse = BoxFuture<'static, Option<Response<Body>>>;
 
 /// A request whose headers have arrived.
 #[derive(Debug)]
@@ -63,13 +65,14 @@ pub(super) struct HttpService {
 impl HttpHandler {
     /// Creates a handler. `version` is the protocol negotiated by ALPN, if any. The future from
     /// `respond` is dropped if the client disconnects. Its response must reserve memory for its
-    /// data.
+    /// data. Without a response, the server closes an HTTP/1 connection, or refuses an HTTP/2
+    /// stream.
     pub fn new<F>(
         version: Option<Version>,
         respond: impl Fn(HttpRequest) -> F + Send + Sync + 'static,
     ) -> Self
     where
-        F: Future<Output = Response<Body>> + Send + 'static,
+        F: Future<Output = Option<Response<Body>>> + Send + 'static,
     {
         Self { version, respond: Arc::new(move |request| respond(request).boxed()) }
     }
@@ -126,7 +129,7 @@ fn append(
 }
 
 impl HttpService {
-    pub(super) fn respond(&self, request: Request<Body>) -> BoxFuture<'static, Response<Body>> {
+    pub(super) fn respond(&self, request: Request<Body>) -> PendingResponse {
         let (head, body) = request.into_parts();
         let body = HttpBody { body, permit: self.budget.permit() };
         let routes = self.routes.clone();
@@ -143,10 +146,13 @@ impl HttpService {
         let is_head = request.method() == Method::HEAD;
         let response = self.respond(request.map(|body| Body::new(Incoming::new(body))));
         async move {
-            let (head, body) = tokio::select! {
+            let response = tokio::select! {
                 biased;
-                response = response => response.into_parts(),
+                response = response => response,
                 _reset = poll_fn(|context| respond.poll_reset(context)) => return,
+            };
+            let Some((head, body)) = response.map(Response::into_parts) else {
+                return respond.send_reset(Reason::REFUSED_STREAM);
             };
             // If this fails, the client has cancelled the request.
             if let Ok(mut stream) = respond.send_response(Response::from_parts(head, ()), is_head)

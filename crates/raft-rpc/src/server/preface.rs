@@ -24,12 +24,12 @@ const FIRST_BYTE: u8 = 0;
 const BUFFER_BYTES_MAX: usize = 4 << 10;
 
 /// Waits until `ready` resolves or the client sends a request. The returned socket replays the
-/// bytes that were read. Returns `None` if the client disconnects or the connection is drained
-/// first.
+/// bytes that were read. Returns `None` if the service is not ready, or if the client disconnects
+/// or the connection is drained first.
 pub(super) async fn withhold<T: AsyncRead + AsyncWrite + Unpin, E>(
     mut socket: ReadAhead<T>,
     alpn: Option<Version>,
-    ready: impl Future<Output = ()>,
+    ready: impl Future<Output = bool>,
     queue: &CompletionQueue<E>,
 ) -> Option<ReadAhead<T>> {
     // Over TLS, this crate's clients send nothing until a byte shows that their certificate was
@@ -53,7 +53,7 @@ pub(super) async fn withhold<T: AsyncRead + AsyncWrite + Unpin, E>(
         biased;
         request = request => request?,
         () = draining => return None,
-        () = ready => (),
+        is_ready = ready => is_ready.then_some(())?,
     }
     socket.unread(received);
     Some(socket)
@@ -101,7 +101,7 @@ mod tests {
     async fn released_socket_replays_all_bytes() {
         let body = vec![7; 100_000];
         let cases = [
-            ([CLIENT_PREFACE, SETTINGS].concat(), ready(()).boxed()),
+            ([CLIENT_PREFACE, SETTINGS].concat(), ready(true).boxed()),
             ([CLIENT_PREFACE, &PING.repeat(9), REQUEST, &body].concat(), pending().boxed()),
         ];
         for (sent, ready) in cases {
@@ -114,6 +114,15 @@ mod tests {
             socket.read_to_end(&mut received).await.unwrap();
             assert!(received == sent);
         }
+    }
+
+    #[tokio::test]
+    async fn waiting_client_of_an_unready_service_is_disconnected() {
+        let (mut client, server) = duplex(1024);
+        client.write_all(&[CLIENT_PREFACE, SETTINGS].concat()).await.unwrap();
+        let queue = CompletionQueue::<()>::default();
+        assert!(withhold(ReadAhead::new(server), None, ready(false), &queue).await.is_none());
+        assert_eq!(client.read(&mut [0]).await.unwrap(), 0);
     }
 
     #[tokio::test]

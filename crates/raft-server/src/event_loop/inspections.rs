@@ -84,6 +84,10 @@ impl<S: StateMachine> EventLoop<S> {
         {
             signals.auth.send_replace(Arc::clone(auth));
         }
+        // Only now, because a node that has caught up trusts the published auth state.
+        if self.driver.has_caught_up() {
+            signals.has_caught_up.store(true, Ordering::Release);
+        }
         let has_subscribers = signals.publish_applied(self.driver.replica().applied().0);
         self.outputs.identity.set_has_watchers(has_subscribers);
     }

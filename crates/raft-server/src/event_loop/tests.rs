@@ -168,7 +168,7 @@ async fn new_leader_is_not_ready_before_it_has_applied_its_log() {
         node.on_health_query(node.clock.now(), HealthQuery::State(query));
         let health = health.await.unwrap();
         assert!(health.status.applied < Index(start), "the leader's entry is not durable");
-        assert!(Index(start) <= health.committed, "start {start}: {health:?}");
+        assert!(!health.serving.is_ready(), "start {start}: {health:?}");
         write_log(&mut node, &mut wal);
     }
 }

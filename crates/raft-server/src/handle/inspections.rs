@@ -7,9 +7,8 @@ use std::sync::atomic::{AtomicBool, AtomicI64};
 use parking_lot::Mutex;
 use raft_etcd::{Inspection, View};
 use raft_kv::auth::Auth;
-use raft_replica::driver::Trouble;
+use raft_replica::driver::ClientPolicy;
 use tokio::sync::watch;
-use tokio::time::Instant;
 
 use super::NodeView;
 
@@ -25,8 +24,8 @@ pub(crate) struct StoreSignals {
     /// The index of the last applied entry.
     pub(crate) applied: watch::Sender<u64>,
     pub(crate) view: watch::Sender<View>,
-    /// Why the node is turning its clients away, if it is.
-    pub(crate) shedding: watch::Sender<Option<Trouble>>,
+    /// A copy from the [`NodeView`]. Every connection waits for it, and it changes less often.
+    pub(crate) clients: watch::Sender<ClientPolicy>,
     /// The users and roles of the store.
     pub(crate) auth: watch::Sender<Arc<Auth>>,
     /// Whether the replica was waiting for a newer state machine version at the last inspection.
@@ -57,14 +56,19 @@ impl fmt::Debug for SharedInspection {
     }
 }
 
+impl From<NodeView> for View {
+    fn from(view: NodeView) -> Self {
+        let leader = view.leader.map(|id| id.0);
+        Self { leader, term: view.term.0, is_behind: view.serving.is_behind }
+    }
+}
+
 impl StoreSignals {
     pub(super) fn new(view: NodeView) -> Self {
-        let leader = view.leader.map(|id| id.0).ok_or_else(Instant::now);
-        let view = watch::Sender::new(View { leader, term: view.term.0 });
         Self {
             applied: watch::Sender::new(0),
-            view,
-            shedding: watch::Sender::default(),
+            view: watch::Sender::new(view.into()),
+            clients: watch::Sender::new(view.serving.clients),
             auth: watch::Sender::default(),
             awaits_version: AtomicBool::new(false),
             has_caught_up: AtomicBool::new(false),
@@ -73,16 +77,12 @@ impl StoreSignals {
         }
     }
 
-    /// Publishes the leader and the term. A term change does not reset the leaderless time.
+    /// Publishes the parts of the view that have changed.
     pub(crate) fn publish_view(&self, current: NodeView) {
-        self.view.send_if_modified(|view| {
-            let since = || view.leader.err().unwrap_or_else(Instant::now);
-            let new = View {
-                leader: current.leader.map(|id| id.0).ok_or_else(since),
-                term: current.term.0,
-            };
-            std::mem::replace(view, new) != new
-        });
+        let view = View::from(current);
+        self.view.send_if_modified(|old| std::mem::replace(old, view) != view);
+        let clients = current.serving.clients;
+        self.clients.send_if_modified(|old| std::mem::replace(old, clients) != clients);
     }
 
     /// Publishes the applied index. Returns whether there are any subscribers.

@@ -5,19 +5,7 @@ use raft_replica::{Outcome, Owner, Refused, RequestKind};
 use super::*;
 
 fn handle() -> (Handle, LoopChannels) {
-    let view = NodeView {
-        role: RoleName::Leader,
-        term: Term(1),
-        leader: None,
-        removed: false,
-        is_member: true,
-        is_joining: false,
-        awaits_promotion: false,
-        has_lost_data: false,
-        may_commit: false,
-        members_as_of: Index(1),
-        trouble: None,
-    };
+    let view = NodeView::of_member(RoleName::Leader, None);
     Handle::new(view, 1 << 20, Arc::default())
 }
 

@@ -20,8 +20,8 @@ use hyper::server::conn::http1;
 use hyper::service::service_fn;
 use hyper::{Method, Response, StatusCode, Uri};
 use hyper_util::rt::{TokioIo, TokioTimer};
-use raft_core::{Index, NodeId};
-use raft_replica::driver::Trouble;
+use raft_core::NodeId;
+use raft_replica::driver::ServingState;
 use serde_json::json;
 use tokio::net::TcpStream;
 use tokio::sync::{mpsc, oneshot};
@@ -32,6 +32,7 @@ use tokio_util::sync::{CancellationToken, DropGuard};
 use self::status_page::status_page;
 use super::metrics::{HostStats, Instruments};
 use crate::event_loop::{HealthQuery, NodeHealth};
+use crate::handle::NodeView;
 use crate::service::management::Management;
 use crate::service::pages::{PageQueries, PageQuery};
 use crate::transport::connection_limit::{ConnectionLimit, ConnectionSlot};
@@ -68,8 +69,8 @@ const READ_TIMEOUTS: u32 = 2;
 /// How long a request for the metrics or the status waits for the event loop and the disk.
 const REPORT_TIMEOUT: Duration = Duration::from_secs(1);
 
-/// How often to poll the event loop while the state is catching up.
-const POLL_INTERVAL: Duration = Duration::from_millis(50);
+/// The delay after a failure to accept a connection.
+const ACCEPT_RETRY_DELAY: Duration = Duration::from_millis(50);
 
 /// The bind retry interval, and how long to wait before logging a failure. The previous process may
 /// still be exiting.
@@ -98,7 +99,6 @@ struct HealthService {
 
 const STARTING: &str = "the node is starting";
 const NO_LEADER: &str = "no leader is known";
-const EXCLUDED: &str = "the node may have lost data and does not count towards a quorum";
 const STOPPING: &str = "the node is shutting down";
 
 /// A response's status code, content type and body.
@@ -174,7 +174,7 @@ async fn accept(listener: &OpenPort, limit: &Arc<ConnectionLimit>) -> (TcpStream
         match listener.accept().await {
             Ok((stream, _)) => break stream,
             // There are no free file descriptors, or the client has already disconnected.
-            Err(_) => sleep(POLL_INTERVAL).await,
+            Err(_) => sleep(ACCEPT_RETRY_DELAY).await,
         }
     };
     loop {
@@ -285,26 +285,22 @@ impl HealthService {
         if let Some(tls) = context.node.security.tls() {
             tls.certificates().check_valid(time::OffsetDateTime::now_utc())?;
         }
-        if context.handle.view().is_joining {
-            return Err("the node is joining the cluster".to_owned());
+        // A starting node may be about to catch up, and the read waits for that.
+        let view = context.handle.view();
+        if view.serving.state != ServingState::Starting {
+            check_state(view)?;
         }
-        // If all disks are full, the nodes must stay ready for reads.
-        let is_shedding = context.handle.signals().shedding.borrow().is_some();
-        if let Some(trouble) = context.handle.view().trouble
-            && (is_shedding || trouble != Trouble::DiskFull)
-        {
-            return Err(trouble.to_string());
-        }
-        self.check_state().await?;
-        self.check_read().await?;
+        let read = self.check_read().await;
+        check_state(context.handle.view())?;
+        read?;
         if context.node.forwarding.error().is_some() {
             return Err("the node cannot forward writes to the leader".to_owned());
         }
         Ok(())
     }
 
-    /// Checks that a linearizable read succeeds. Local state does not show whether the leader still
-    /// has a quorum, or is receiving this node's messages.
+    /// Checks that a linearizable read succeeds. The serving state takes seconds to show that
+    /// the leader has lost its quorum, or is not receiving this node's messages.
     async fn check_read(&self) -> Result<(), String> {
         let read = timeout(self.read_timeout, self.query_event_loop(HealthQuery::Read)).await;
         match read.map(|reply| reply.map(|reply| reply.result)) {
@@ -312,51 +308,6 @@ impl HealthService {
             Ok(Some(Err(_))) => Err(NO_LEADER.to_owned()),
             Ok(None) => Err(STOPPING.to_owned()),
             Err(_) => Err(format!("a read timed out after {} ms", self.read_timeout.as_millis())),
-        }
-    }
-
-    /// Checks the node's local state, waiting briefly for it to catch up.
-    async fn check_state(&self) -> Result<(), String> {
-        let deadline = Instant::now() + QUERY_TIMEOUT;
-        let mut target = None;
-        loop {
-            let health = self.query_until(deadline).await?;
-            if health.stopping {
-                return Err(STOPPING.to_owned());
-            }
-            if health.status.membership.is_empty() {
-                return Err("the node is waiting to join the cluster".to_owned());
-            }
-            if !health.is_member {
-                return Err("the node is not a member of the cluster".to_owned());
-            }
-            // An empty node cannot tell a new cluster from a lost data directory.
-            if health.status.last == Index(0) && health.status.leader.is_none() {
-                return Err(NO_LEADER.to_owned());
-            }
-            if health.is_excluded_from_majority {
-                return Err(EXCLUDED.to_owned());
-            }
-            if health.awaits_promotion {
-                return Err("the node is waiting to be promoted to a voter".to_owned());
-            }
-            if health.status.is_disputed {
-                return Err("the node's state differs from another member's".to_owned());
-            }
-            if !health.has_leader {
-                return Err(NO_LEADER.to_owned());
-            }
-            // Fix the target index up front, because the commit index keeps moving under load.
-            let target = *target.get_or_insert(health.committed);
-            let applied = health.status.applied;
-            if target <= applied {
-                return Ok(());
-            }
-            if deadline <= Instant::now() + POLL_INTERVAL {
-                let lag = health.committed.0.saturating_sub(applied.0);
-                return Err(format!("the node is {lag} entries behind"));
-            }
-            sleep(POLL_INTERVAL).await;
         }
     }
 
@@ -435,6 +386,14 @@ impl HealthService {
             }
             sleep(PING_INTERVAL).await;
         }
+    }
+}
+
+fn check_state(view: NodeView) -> Result<(), String> {
+    match view.serving.state {
+        _ if view.serving.is_ready() => Ok(()),
+        ServingState::Starting if view.leader.is_none() => Err(NO_LEADER.to_owned()),
+        _ => Err(view.serving.reason().to_owned()),
     }
 }
 

@@ -19,6 +19,7 @@ use raft_api::pb::Diagnostics;
 use raft_core::NodeId;
 use raft_etcd::Backend;
 use raft_replica::PeerStatus;
+use raft_replica::driver::ServingState;
 
 pub(crate) use self::file_system::{DiskSize, FileSystem};
 use crate::event_loop::NodeHealth;
@@ -93,12 +94,13 @@ impl Instruments {
     fn write_consensus(&self, text: &mut MetricsText, health: &NodeHealth) {
         let status = &health.status;
         let counters = &self.context.node.counters;
-        let has_leader = u8::from(status.leader.is_some() && !health.is_excluded_from_majority);
+        let has_leader = u8::from(health.has_leader());
         text.gauge("raft_has_leader", "1 if a leader is known.", has_leader);
         let is_leader = status.leader == Some(status.id);
         text.gauge("raft_is_leader", "1 if the node is the leader.", u8::from(is_leader));
-        let is_voter = health.is_member && !health.is_excluded_from_majority && !status.is_learner;
-        text.gauge("raft_is_voter", "1 if the node is a voter.", u8::from(is_voter));
+        text.gauge("raft_is_voter", "1 if the node is a voter.", u8::from(health.is_voter()));
+        let is_serving = u8::from(health.serving.state == ServingState::Serving);
+        text.gauge("raft_is_serving", "1 if the node's serving state is `serving`.", is_serving);
         text.gauge("raft_term", "The current term.", status.term.0);
         text.counter(
             "raft_leader_changes_total",

@@ -11,19 +11,7 @@ use crate::handle::{LoopChannels, NodeView};
 const ID: NodeId = NodeId(1);
 
 fn leader() -> (Handle, LoopChannels) {
-    let view = NodeView {
-        role: RoleName::Leader,
-        term: Term(1),
-        leader: Some(ID),
-        is_member: true,
-        is_joining: false,
-        awaits_promotion: false,
-        has_lost_data: false,
-        may_commit: false,
-        removed: false,
-        members_as_of: Index(1),
-        trouble: None,
-    };
+    let view = NodeView::of_member(RoleName::Leader, Some(ID));
     Handle::new(view, 1 << 20, Arc::default())
 }
 

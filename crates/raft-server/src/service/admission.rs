@@ -20,7 +20,7 @@ use tonic::codegen::http::{HeaderMap, HeaderValue};
 
 use super::calls::Calls;
 use super::rbac::RbacError;
-use super::route_table::{self, Api, Audience, Route};
+use super::route_table::{self, Api, Route};
 use crate::security::access::{Access, Requirement};
 use crate::security::gate::{AuthFreshness, Decision, GateError, Missing, Users, decide};
 
@@ -49,9 +49,7 @@ impl Calls {
         route: &'static Route,
         headers: &HeaderMap,
     ) -> Result<Admission<Self>, Status> {
-        if route.audience == Audience::Applications {
-            super::shedding::check(&self.connection.context)?;
-        }
+        self.connection.dismissal.admit(&self.connection.context, route)?;
         let etcd = self.connection.etcd.as_ref();
         let token = token_of(headers);
         let call = Call {

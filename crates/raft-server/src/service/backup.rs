@@ -177,7 +177,7 @@ async fn prepare(
         if let Ok(result) = timeout(KEEPALIVE_INTERVAL, &mut pending).await {
             break result;
         }
-        if backup.is_up_to_date() && context.handle.view().trouble.is_some() {
+        if backup.is_up_to_date() && context.handle.view().serving.has_disk_trouble {
             return Ok(None);
         }
         let max = if backup.is_up_to_date() { SNAPSHOT_TIMEOUT } else { CATCH_UP_TIMEOUT };

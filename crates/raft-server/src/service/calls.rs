@@ -22,11 +22,11 @@ use tonic::codegen::http::request::Parts;
 use tonic::codegen::http::{Extensions, HeaderMap};
 
 use super::clients::Registration;
+use super::dismissal::Dismissal;
 use super::forwarding::Forwarder;
 use super::owners;
 use super::pages::{self, PageQueries};
 use super::rbac::{Sender, denial_status};
-use super::readiness::Readiness;
 use super::request_stream::{Read, RequestStream, StreamedRequest};
 use super::route_table::{Api, Audience, Budget, Limit, Route, ServedBy};
 use super::{ServiceContext, consistency};
@@ -60,14 +60,14 @@ pub(crate) struct ClientConnection {
     pub(crate) access: Access,
     /// The owner of the client's sessions, unless it has a token.
     pub(crate) client: Owner,
-    /// Closes the streams on shutdown, because the listener waits for them.
+    /// Closes the streams before the connection closes, which waits for them.
     pub(crate) stop: CancellationToken,
     /// Forwards writes for clients that cannot reach the leader.
     pub(crate) forwarder: Arc<Forwarder>,
     /// Serves etcd's API, if the state machine is the key-value store.
     pub(crate) etcd: Option<Backend>,
     pub(crate) pages: PageQueries,
-    pub(crate) readiness: Readiness,
+    pub(crate) dismissal: Dismissal,
 }
 
 /// A `raft.v1.ManagementRpc` method.
@@ -168,8 +168,7 @@ impl ClientConnection {
             context.access_changed(remote, &former).await;
             let access = context.access_of(remote);
             if context.node.security.is_stale(remote) || !access.includes(&former) {
-                // The streams must not wait for the connection to drain.
-                return self.stop.cancel();
+                return;
             }
             let identity = access.identity(context.node.config.auth.trusts_certificates);
             self.info.extended_identity.send_replace(Some(identity));
@@ -202,16 +201,24 @@ impl Calls {
 
     /// The hooks of this handler's connection.
     pub(super) fn callbacks(&self, socket: &Socket) -> Callbacks {
-        let ClientConnection { context, remote, etcd, readiness, .. } = &*self.connection;
+        let ClientConnection { context, remote, etcd, dismissal, .. } = &*self.connection;
         let connection = Arc::clone(&self.connection);
-        let shed = super::shedding::started(context);
+        let renewal = async move {
+            tokio::select! {
+                () = connection.dismissal.drain() => (),
+                () = connection.permission_gained() => (),
+            }
+        };
+        let connection = Arc::clone(&self.connection);
         let revocation = async move {
             // Permissions in the cluster file only apply to clients with a certificate.
             tokio::select! {
                 biased;
-                () = shed => (),
+                () = connection.dismissal.close() => (),
                 () = connection.permission_lost(), if connection.remote.certificate.is_some() => (),
             }
+            // The streams must not wait for the connection to drain.
+            connection.stop.cancel();
         };
         let http = etcd.is_some().then(|| {
             let calls = self.clone();
@@ -223,8 +230,8 @@ impl Calls {
         let response_budget = Arc::clone(&budget);
         Callbacks {
             // The clients of a custom state machine look for the leader instead of balancing.
-            readiness: etcd.as_ref().and_then(|_| readiness.wait()),
-            renewal: Some(self.connection.permission_gained().boxed()),
+            readiness: etcd.as_ref().and_then(|_| dismissal.handshake(context)),
+            renewal: Some(renewal.boxed()),
             revocation: Some(revocation.boxed()),
             eviction: Some(Box::pin(async move { budget.gauge.eviction().await })),
             response_eviction: Some(Box::new(move || {

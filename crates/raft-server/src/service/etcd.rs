@@ -18,6 +18,7 @@ use raft_etcd::{
     SlowRequest, View, WriteDeadline,
 };
 use raft_kv::auth::Auth;
+use raft_replica::driver::ServingState;
 use raft_replica::{Consistency, Outcome, Refused, RequestKind};
 use raft_rpc::client::Broken;
 use tokio::sync::watch;
@@ -28,7 +29,7 @@ use super::forwarding::{ForwardError, Forwarder, ServedRequest};
 use super::owners::INTERNAL_OWNER;
 use super::{ServiceContext, members, peer};
 use crate::handle::{
-    Handle, NodeView, OperationKind, RequestError, SMALL_REQUEST_BYTES_MAX, SharedInspection, Write,
+    NodeView, OperationKind, RequestError, SMALL_REQUEST_BYTES_MAX, SharedInspection, Write,
 };
 use crate::logging::throttle::LogThrottle;
 
@@ -60,21 +61,6 @@ struct EtcdNode {
 /// Starts the backend for the etcd services.
 pub(super) fn start(forwarder: &Arc<Forwarder>, token_key: SigningKey) -> std::io::Result<Backend> {
     Backend::start(Arc::new(EtcdNode::new(forwarder)), settings(&forwarder.context, token_key))
-}
-
-/// Performs a linearizable read as soon as there is a leader, so that the node can serve local
-/// reads even if it loses the leader before the first client read.
-pub(super) async fn catch_up(handle: Handle) {
-    let mut view = handle.watch();
-    let noop = || SharedInspection::new(Box::new(|_store| ()));
-    while view.wait_for(|view| view.leader.is_some()).await.is_ok() {
-        if handle.inspect(noop(), Consistency::Linearizable, OperationKind::Internal).await.is_ok()
-        {
-            handle.signals().has_caught_up.store(true, Ordering::Release);
-            return;
-        }
-        sleep(RETRY_DELAY).await;
-    }
 }
 
 /// Warns once if authentication is enabled, but can be bypassed through the peer port.
@@ -167,7 +153,7 @@ impl Node for EtcdNode {
         let attempts = async {
             let mut view = self.context.handle.watch();
             loop {
-                let known = view.wait_for(|view| view.leader.is_some() || view.removed).await;
+                let known = view.wait_for(|view| view.leader.is_some() || view.is_removed()).await;
                 let leader = known.ok().and_then(|view| view.leader).ok_or(NodeError::Stopped)?;
                 if leader == self.context.node.id {
                     return Ok(None);
@@ -274,7 +260,10 @@ impl Node for EtcdNode {
     async fn status(&self) -> Result<NodeStatus, NodeError> {
         let status = self.context.handle.status().await.ok_or(NodeError::Stopped)?;
         let members = members::list(&self.context, &status.membership);
-        let trouble = self.context.handle.view().trouble.map(|trouble| trouble.to_string());
+        let serving = self.context.handle.view().serving;
+        // etcd has its own error for the lack of a leader.
+        let has_trouble = serving.has_disk_trouble || serving.state == ServingState::Lagging;
+        let trouble = has_trouble.then(|| serving.reason().to_owned());
         Ok(NodeStatus { committed: status.commit.0, applied: status.applied.0, members, trouble })
     }
 
@@ -368,7 +357,7 @@ impl EtcdNode {
             }
             let is_out_of_memory =
                 SMALL_REQUEST_BYTES_MAX < written.result.len() && self.free_memory() == 0;
-            if is_out_of_memory || handle.view().removed {
+            if is_out_of_memory || handle.view().is_removed() {
                 // The write has taken effect, so the only correct error is an unknown outcome.
                 return Err(NodeError::TimedOut);
             }
@@ -397,12 +386,12 @@ impl EtcdNode {
             let needs_leader = match freshness {
                 Freshness::Applied => false,
                 Freshness::Stale => {
-                    current.leader.is_some() && current.is_member && !self.has_caught_up()
+                    current.leader.is_some() && current.is_member() && !self.has_caught_up()
                 }
                 Freshness::Serializable => !self.has_caught_up(),
                 Freshness::Linearizable => true,
             };
-            if needs_leader && current.removed {
+            if needs_leader && current.is_removed() {
                 return Err(NodeError::Stopped);
             }
             if needs_leader && current.leader.is_none() {

@@ -306,7 +306,8 @@ impl Forwarder {
             return Ok(leader);
         }
         let mut view = self.context.handle.watch();
-        let known = Box::pin(view.wait_for(|view| view.leader.is_some() || view.removed)).await;
+        let known =
+            Box::pin(view.wait_for(|view| view.leader.is_some() || view.is_removed())).await;
         let leader = known.map(|view| view.leader);
         leader.map_err(|_ended| self.rejection(RequestError::Stopping))
     }

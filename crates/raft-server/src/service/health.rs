@@ -2,7 +2,6 @@
 
 use futures_util::stream::{self, BoxStream, StreamExt as _};
 use raft_core::RoleName;
-use raft_replica::driver::Trouble;
 use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
 use tonic::{Request, Response, Status};
@@ -15,16 +14,12 @@ use crate::handle::NodeView;
 /// Only the leader serves this name, so that a load balancer can send writes to the leader.
 const LEADER_SERVICE: &str = "raft.Leader";
 
-/// Reports all services as serving while the node is a member, has its data and its intended role,
-/// has caught up, and is neither shedding its clients nor shutting down.
+/// Reports all services as serving while the node is ready.
 #[derive(Clone, Debug)]
 pub(crate) struct GrpcHealthService {
     /// The names of the node's services.
     pub(crate) services: Vec<&'static str>,
     pub(crate) view: watch::Receiver<NodeView>,
-    /// Cancelled once the node has caught up since it started.
-    pub(crate) caught_up: CancellationToken,
-    pub(crate) shedding: watch::Receiver<Option<Trouble>>,
     pub(crate) stop: CancellationToken,
 }
 
@@ -33,10 +28,7 @@ impl GrpcHealthService {
         let view = *self.view.borrow();
         let serves = match service {
             LEADER_SERVICE => view.role == RoleName::Leader,
-            _ if service.is_empty() || self.services.contains(&service) => {
-                let is_current = self.caught_up.is_cancelled() && self.shedding.borrow().is_none();
-                view.is_member && !view.has_lost_data && !view.awaits_promotion && is_current
-            }
+            _ if service.is_empty() || self.services.contains(&service) => view.serving.is_ready(),
             _ => return ServingStatus::ServiceUnknown,
         };
         if serves && !self.stop.is_cancelled() {
@@ -55,7 +47,6 @@ impl GrpcHealthService {
     ) -> Option<ServingStatus> {
         loop {
             let is_last = self.stop.is_cancelled();
-            let is_catching_up = !self.caught_up.is_cancelled();
             let status = self.status(service);
             if reported != Some(status) {
                 return Some(status);
@@ -65,9 +56,7 @@ impl GrpcHealthService {
             }
             tokio::select! {
                 () = self.stop.cancelled() => (),
-                () = self.caught_up.cancelled(), if is_catching_up => (),
                 changed = self.view.changed() => changed.ok()?,
-                changed = self.shedding.changed() => changed.ok()?,
             }
         }
     }

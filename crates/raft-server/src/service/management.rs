@@ -8,7 +8,9 @@ use raft_api::contact::{
     NodeAddresses, future_voters, mark_future_voters, members_from_wire, members_to_wire,
     roles_from_wire,
 };
+use raft_core::PendingHandover;
 use raft_core::{Index, Membership, MembershipChange, NodeId, RoleName, Token};
+use raft_replica::driver::{ClientPolicy, ServingState};
 use raft_replica::{Outcome, Refused, RequestKind};
 use tokio::sync::oneshot;
 use tonic::codegen::BoxStream;
@@ -38,15 +40,18 @@ impl ManagementRpc for Management {
         _request: Request<pb::GetLeaderRequest>,
     ) -> Reply<pb::GetLeaderResponse> {
         let view = self.context.handle.view();
-        let others =
-            if view.removed { self.context.node.address_book.other_members() } else { Vec::new() };
+        let others = if view.is_removed() {
+            self.context.node.address_book.other_members()
+        } else {
+            Vec::new()
+        };
         let others = others.into_iter().filter(|(_, addr)| !addr.is_empty());
         Ok(Response::new(pb::GetLeaderResponse {
             leader_id: wire_id(view.leader),
             leader_addr: self.context.client_address(view.leader),
             term: view.term.0,
             node_id: self.context.node.id.0,
-            removed: view.removed,
+            removed: view.is_removed(),
             member_addrs: others.map(|(_, addr)| addr).collect(),
             cluster: self.context.node.config.name.clone(),
         }))
@@ -67,7 +72,7 @@ impl ManagementRpc for Management {
             // The view also includes a removal that is in this node's log but not known to be
             // committed. As long as the node has a leader, such a removal can still be undone.
             removed: status.removed
-                || (status.leader.is_none() && self.context.handle.view().removed),
+                || (status.leader.is_none() && self.context.handle.view().is_removed()),
         }))
     }
 
@@ -185,7 +190,7 @@ impl Management {
         Diagnostics {
             links,
             is_disk_stalled: STALL_THRESHOLD <= health.disk_wait,
-            is_joining: self.context.handle.view().is_joining,
+            is_joining: self.context.handle.view().is_joining(),
             storage_repairs: node.counters.storage_repairs.load(Ordering::Relaxed),
             is_repairing: health.is_repairing,
             waiting_for: awaited_nodes(health),
@@ -231,7 +236,8 @@ impl Management {
             heard_ms: peer.heard_ms,
             is_in_doubt: peer.is_in_doubt,
         };
-        let shedding = *self.context.handle.signals().shedding.borrow();
+        let serving = self.context.handle.view().serving;
+        let is_shedding = serving.clients == ClientPolicy::TurnAway;
         pb::StatusResponse {
             node_id: node.id.0,
             cluster: node.config.name.clone(),
@@ -270,10 +276,35 @@ impl Management {
             is_in_doubt: status.is_in_doubt,
             is_disputed: status.is_disputed,
             readmitting: readmitting(&status.membership),
-            shedding_reason: shedding.map_or_default(|trouble| trouble.to_string()),
+            shedding_reason: if is_shedding { serving.reason().to_owned() } else { String::new() },
+            state: serving_state(serving.state).into(),
+            pending_handover: status.pending_handover.as_ref().map(pending_handover),
             priority: node.priority,
             future_voters: future_voters(&status.membership),
         }
+    }
+}
+
+fn serving_state(state: ServingState) -> pb::ServingState {
+    match state {
+        ServingState::Serving => pb::ServingState::Serving,
+        ServingState::Starting => pb::ServingState::Starting,
+        ServingState::Joining => pb::ServingState::Joining,
+        ServingState::Lagging => pb::ServingState::Lagging,
+        ServingState::CutOff => pb::ServingState::CutOff,
+        ServingState::Disputed => pb::ServingState::Disputed,
+        ServingState::DiskFull => pb::ServingState::DiskFull,
+        ServingState::DiskStalled => pb::ServingState::DiskStalled,
+        ServingState::Removed => pb::ServingState::Removed,
+        ServingState::Stopping => pb::ServingState::Stopping,
+    }
+}
+
+fn pending_handover(handover: &PendingHandover) -> pb::PendingHandover {
+    pb::PendingHandover {
+        to: handover.to.0,
+        unreached: handover.unreached.iter().map(|id| id.0).collect(),
+        wait_ms: handover.wait.map(|wait| wait.as_millis().try_into().unwrap_or(u64::MAX)),
     }
 }
 

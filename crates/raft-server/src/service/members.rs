@@ -21,8 +21,8 @@ use raft_rpc::BidiStream;
 use tokio::time::{Instant, sleep, timeout, timeout_at};
 use tonic::codegen::http::uri::PathAndQuery;
 
-pub(crate) use self::discovery::{describe, fetch_members};
-pub(super) use self::discovery::{fetch_from, serve_list};
+pub(crate) use self::discovery::{confirms_removal, describe, fetch_members};
+pub(super) use self::discovery::{fetch_from, fetch_timeout, serve_list};
 pub(crate) use self::plan::published;
 use super::{ServiceContext, leader_channel, peer};
 use crate::handle::RequestError;
@@ -90,7 +90,7 @@ pub(crate) async fn change(
                     change_as_leader(context, change).await
                 }
                 Some(leader) => forward(context, leader, change, deadline.send).await,
-                None if current_view.removed => Err(MemberError::Stopped),
+                None if current_view.is_removed() => Err(MemberError::Stopped),
                 None => Err(MemberError::NoLeader),
             }
         };

@@ -11,6 +11,7 @@ use tonic::Status;
 use tonic::body::Body;
 
 use super::calls::Calls;
+use super::route_table;
 
 /// Any client that may call the gRPC health check may also read the HTTP health and monitoring
 /// endpoints.
@@ -27,11 +28,16 @@ pub(crate) struct PageQuery {
 /// The queue to the thread that renders the pages.
 pub(crate) type PageQueries = mpsc::Sender<PageQuery>;
 
-pub(super) async fn respond(calls: Calls, request: HttpRequest) -> Response<Body> {
-    if Backend::serves_json(&request.head) {
-        return calls.connection.backend().serve_json(&calls, request).await;
+/// Returns `None` for an application that the node turns away.
+pub(super) async fn respond(calls: Calls, request: HttpRequest) -> Option<Response<Body>> {
+    if !Backend::serves_json(&request.head) {
+        return Some(page(&calls, request).await.unwrap_or_else(|status| json_error(&status)));
     }
-    page(&calls, request).await.unwrap_or_else(|status| json_error(&status))
+    let connection = &calls.connection;
+    if let Some(route) = Backend::json_method(&request.head).and_then(route_table::lookup) {
+        connection.dismissal.admit(&connection.context, route).ok()?;
+    }
+    Some(connection.backend().serve_json(&calls, request).await)
 }
 
 async fn page(calls: &Calls, request: HttpRequest) -> Result<Response<Body>, Status> {

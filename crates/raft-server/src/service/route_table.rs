@@ -43,7 +43,7 @@ pub(super) enum Api {
 /// Who a method is for.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Audience {
-    /// A node that is [shedding](super::shedding) its clients rejects these methods.
+    /// A node that does not serve [turns away](super::dismissal) the clients of these methods.
     Applications,
     /// These methods are always served.
     Operators,

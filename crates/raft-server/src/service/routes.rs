@@ -3,7 +3,7 @@
 use std::io;
 use std::sync::Arc;
 
-use futures_util::{Stream, StreamExt as _, stream};
+use futures_util::{Stream, StreamExt as _};
 use parking_lot::Mutex;
 use raft_admin::services::{REFLECTION, add_etcd, add_reflection};
 use raft_api::pb;
@@ -20,6 +20,7 @@ use tonic::service::Routes;
 use tonic_health::pb::health_server::{self, HealthServer};
 
 use crate::service::calls::{Calls, ClientConnection};
+use crate::service::dismissal::Dismissal;
 use crate::service::forwarding::Forwarder;
 use crate::service::health::GrpcHealthService;
 use crate::service::kv::KvService;
@@ -27,8 +28,7 @@ use crate::service::leader_channel::monitor_forwarding;
 use crate::service::management::Management;
 use crate::service::pages::PageQueries;
 use crate::service::peer::PeerService;
-use crate::service::readiness::Readiness;
-use crate::service::{ServiceContext, Services, etcd, owners};
+use crate::service::{ServiceContext, Services, etcd, owners, survey};
 use crate::transport::accept::{LimitedPort, accepted};
 use crate::transport::inbound::Inbound;
 use crate::transport::security::PortRole;
@@ -61,7 +61,6 @@ pub(crate) struct ClientServices {
     forwarder: Arc<Forwarder>,
     /// Exists only with the key-value store.
     pub(crate) etcd: Option<Backend>,
-    readiness: Readiness,
     /// Cancelled when the node starts draining its client connections.
     pub(crate) stop: CancellationToken,
 }
@@ -77,7 +76,7 @@ impl ClientServices {
         let forwarder = Arc::new(forwarder);
         let has_keys = context.node.services == Services::WithKv;
         let etcd = has_keys.then(|| etcd::start(&forwarder, token_key)).transpose()?;
-        Ok(Self { forwarder, etcd, readiness: Readiness::default(), stop })
+        Ok(Self { forwarder, etcd, stop })
     }
 }
 
@@ -91,7 +90,7 @@ pub(crate) async fn serve_clients(services: ClientServices, port: LimitedPort, p
     let mut tasks = JoinSet::new();
     tasks.spawn(monitor_forwarding(Arc::clone(&services.forwarder)));
     let routes = client_routes(&services, &mut tasks);
-    let ClientServices { forwarder, etcd, readiness, stop } = services;
+    let ClientServices { forwarder, etcd, stop } = services;
     let context = forwarder.context.clone();
     let message_max = message_max(&context);
     let command_max = context.handle.command_bytes_max();
@@ -104,7 +103,7 @@ pub(crate) async fn serve_clients(services: ClientServices, port: LimitedPort, p
     let incoming = accepted(port, PortRole::Clients, &context.node.security);
     let generation = Generation::new(stop.clone());
     let certificates = context.node.security.certificate_changes();
-    let renewals = generation.renewals(stream::select(certificates, readiness.withdrawals()));
+    let renewals = generation.renewals(certificates);
     let server =
         Server { routes, requests, options: Arc::new(options), stop, renewals: renewals.boxed() };
     let connect = move |socket: &Socket| {
@@ -126,7 +125,7 @@ pub(crate) async fn serve_clients(services: ClientServices, port: LimitedPort, p
             forwarder: Arc::clone(&forwarder),
             etcd: etcd.clone(),
             pages: pages.clone(),
-            readiness: readiness.clone(),
+            dismissal: Dismissal::new(&context),
         });
         let callbacks = calls.callbacks(socket);
         (calls, callbacks)
@@ -162,7 +161,7 @@ fn client_options(
 
 /// Builds the routes for the tonic services and spawns their background tasks.
 fn client_routes(services: &ClientServices, tasks: &mut JoinSet<()>) -> Routes {
-    let ClientServices { forwarder, etcd, readiness, stop } = services;
+    let ClientServices { forwarder, etcd, stop } = services;
     let context = &forwarder.context;
     let message_max = message_max(context);
     /// Enables compression and sets the message size limit for a service.
@@ -191,22 +190,15 @@ fn client_routes(services: &ClientServices, tasks: &mut JoinSet<()>) -> Routes {
         routes.add_service(limited!(KvServer::new(KvService(Arc::clone(forwarder)))));
         names.extend(raft_etcd::add_services(etcd, &mut routes, tasks));
         names.extend(add_etcd(etcd, &mut routes));
-        tasks.spawn(readiness.clone().run(context.clone()));
         tasks.spawn(etcd::warn_of_open_peers(context.clone()));
         descriptors.push(raft_api::etcd::FILE_DESCRIPTOR_SET);
-    } else {
-        // Without the store, the node cannot tell when it has caught up.
-        readiness.caught_up.cancel();
     }
-
-    tasks.spawn(super::shedding::run(context.clone(), readiness.clone()));
+    tasks.spawn(survey::run(context.clone()));
 
     names.extend(REFLECTION);
     let health = GrpcHealthService {
         services: names.clone(),
         view: context.handle.watch(),
-        caught_up: readiness.caught_up.clone(),
-        shedding: context.handle.signals().shedding.subscribe(),
         stop: stop.clone(),
     };
     routes.add_service(limited!(HealthServer::new(health)));
@@ -256,7 +248,7 @@ pub(crate) async fn serve_peers(
     serve(server, incoming, connect).await;
 }
 
-/// Closes all streams when the certificates or the readiness change. Unary calls
+/// Closes all streams when the certificates change. Unary calls
 /// complete on their own, but a stream can last forever.
 #[derive(Clone, Debug)]
 struct Generation {

@@ -9,9 +9,9 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use raft_admin::flags::{Flags, keep_etcd_out};
-use raft_api::pb::{ChangeKind, ClusterMembers, MemberChange, MemberError, MemberRecord};
+use raft_api::pb::{ChangeKind, MemberChange, MemberError, MemberRecord};
 use raft_config::NodeConfig;
-use raft_core::{Index, RoleName};
+use raft_core::RoleName;
 use tokio::task::{JoinSet, spawn_blocking};
 use tokio::time::{Instant, sleep, timeout};
 use tokio_util::sync::CancellationToken;
@@ -65,7 +65,7 @@ async fn publish(context: ServiceContext, own_record: MemberRecord, announces: b
     let mut is_logged = !announces;
     loop {
         let active = view.wait_for(|current| {
-            current.is_member && !current.has_lost_data && current.leader.is_some()
+            current.is_member() && !current.is_in_doubt() && current.leader.is_some()
         });
         if active.await.is_err() {
             return;
@@ -118,7 +118,7 @@ async fn update_cluster_file(context: ServiceContext, flags: Arc<Flags>) {
     let mut written = None;
     loop {
         let changed =
-            view.wait_for(|current| current.is_member && Some(current.members_as_of) != written);
+            view.wait_for(|current| current.is_member() && Some(current.members_as_of) != written);
         let Ok(as_of) = changed.await.map(|current| current.members_as_of) else { return };
         written = Some(as_of);
         let Some(status) = context.handle.status().await else { return };
@@ -132,29 +132,20 @@ async fn update_cluster_file(context: ServiceContext, flags: Arc<Flags>) {
     }
 }
 
-/// Stops the node once another member confirms its removal. The local log is not authoritative: the
-/// node may have missed its removal, and a new member receives earlier configurations that exclude
-/// it. A list from before the node was added confirms nothing: its member may have been restored.
+/// Stops the node once another member confirms its removal.
 async fn stop_after_removal(context: ServiceContext, stop: CancellationToken) {
     let node = &context.node;
     let mut view = context.handle.watch();
-    let excludes_node = |cluster: ClusterMembers, added_at: Index| {
-        let own_cluster_id = node.identity.probable_cluster_id();
-        let is_id_unknown = own_cluster_id == 0;
-        let is_own_cluster = cluster.cluster == node.config.name
-            && (is_id_unknown || cluster.cluster_id == own_cluster_id);
-        cluster.is_current
-            && is_own_cluster
-            && added_at.0 <= cluster.as_of
-            && cluster.members.iter().all(|member| member.id != node.id.0)
-    };
     loop {
-        let maybe_removed = view.wait_for(|current| current.removed || current.leader.is_none());
-        let Ok(seems_removed) = maybe_removed.await.map(|current| current.removed) else { return };
+        let maybe_removed =
+            view.wait_for(|current| current.is_removed() || current.leader.is_none());
+        let Ok(seems_removed) = maybe_removed.await.map(|current| current.is_removed()) else {
+            return;
+        };
         sleep(if seems_removed { RETRY_DELAY } else { node.config.raft.election_timeout.min() })
             .await;
         let current = context.handle.view();
-        if !current.removed && current.leader.is_some() {
+        if !current.is_removed() && current.leader.is_some() {
             continue;
         }
 
@@ -166,11 +157,8 @@ async fn stop_after_removal(context: ServiceContext, stop: CancellationToken) {
         let others: BTreeSet<_> = known.filter(|&id| id != node.id).collect();
         let addresses: Vec<_> =
             others.into_iter().flat_map(|id| node.address_book.peer_addresses(id)).collect();
-        let Some(status) = context.handle.status().await else { return };
-        let added_at = status.membership.member_id(node.id).map_or_default(|it| it.since.index);
-        if members::fetch_members(&node.config, &node.security, &addresses)
-            .await
-            .is_ok_and(|cluster| excludes_node(cluster, added_at))
+        if let Ok(list) = members::fetch_members(&node.config, &node.security, &addresses).await
+            && members::confirms_removal(&context, &list).await
         {
             tracing::warn!(
                 node = %node.id,

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use raft_core::{NodeId, Token};
 use raft_replica::DiskShare;
-use raft_replica::driver::{Operation, STALL_THRESHOLD, Trouble};
+use raft_replica::driver::{Operation, STALL_THRESHOLD, Serving, Survey};
 
 use super::process::{Input, Process};
 use super::{Heap, Host};
@@ -79,9 +79,14 @@ impl Host {
         STALL_THRESHOLD <= self.running().driver.disk_wait()
     }
 
-    /// Why the node would turn its clients away.
-    pub(crate) fn trouble(&mut self) -> Option<Trouble> {
-        self.running().driver.trouble()
+    /// Whether and whom the node serves. `None` if it is down.
+    pub(crate) fn serving(&self) -> Option<Serving> {
+        self.process.as_ref().map(|process| process.driver.serving())
+    }
+
+    /// Tells the node what the other members have responded.
+    pub(crate) fn record_survey(&mut self, env: &mut Env, survey: Survey) {
+        self.push_input(env, Input::Survey(survey));
     }
 
     fn running(&mut self) -> &mut Process {

@@ -7,7 +7,7 @@ use raft_core::{
     Extension, Index, Instant, LogId, Membership, NodeId, Persist, RoleName, Term, Token,
 };
 use raft_replica::disk::DirLock;
-use raft_replica::driver::{ClientRequest, Driver, Environment, Limits, Operation, Space};
+use raft_replica::driver::{ClientRequest, Driver, Environment, Limits, Operation, Space, Survey};
 use raft_replica::{
     Opened, PrepareJob, RepairReport, Replica, ScrubJob, SnapshotJob, SnapshotStore, Wal,
 };
@@ -66,6 +66,7 @@ pub(super) enum Input {
     Extension(Extension),
     Repair(RepairReport),
     Excuse(BTreeSet<NodeId>),
+    Survey(Survey),
     Stop,
 }
 
@@ -239,6 +240,7 @@ impl Process {
                 Input::Partial(from) => self.driver.receive_partial(now, from),
                 Input::Extension(extension) => self.driver.receive_extension(now, extension),
                 Input::Repair(report) => self.driver.on_repair_report(now, report),
+                Input::Survey(survey) => self.driver.record_survey(now, &survey),
                 Input::Excuse(nodes) => {
                     self.excused.clone_from(&nodes);
                     self.driver.excuse(nodes);

@@ -59,6 +59,10 @@ pub(crate) enum Drill {
     CrashLoop,
     NearestSuccessor,
     AbsentLearner,
+    PartialReach,
+    LaggingReplica,
+    CutOffVoter,
+    StartingAndRemoved,
 }
 
 impl Drill {
@@ -107,6 +111,10 @@ impl Drill {
         Self::CrashLoop,
         Self::NearestSuccessor,
         Self::AbsentLearner,
+        Self::PartialReach,
+        Self::LaggingReplica,
+        Self::CutOffVoter,
+        Self::StartingAndRemoved,
     ];
 
     /// The drill for a seed. Consecutive seeds cycle through all drills.
@@ -120,8 +128,16 @@ impl Drill {
         let mut rng = Rng::stream(seed, "drill scenario");
         let nodes = rng.pick(&[3, 5]);
         let mut scenario = Scenario { seed, nodes, hints_permille: 1_000, ..Scenario::plain() };
+        self.choose_members(&mut scenario, &mut rng);
+        self.choose_limits(&mut scenario, &mut rng);
+        scenario.update_derived();
+        scenario
+    }
+
+    fn choose_members(self, scenario: &mut Scenario, rng: &mut Rng) {
         match self {
-            Self::LeaderExit
+            Self::BulkCatchUp
+            | Self::LeaderExit
             | Self::OneRoundTrip
             | Self::StalledSubscriber
             | Self::FailingFollowers
@@ -136,8 +152,17 @@ impl Drill {
                 scenario.spares = 2;
             }
             Self::CandidateInDoubt => scenario.nodes = 5,
-            Self::PriorityFailover => scenario.rank_members(nodes, &mut rng),
-            Self::Handback | Self::CrashLoop => scenario.rank_members(1, &mut rng),
+            Self::PriorityFailover => scenario.rank_members(scenario.nodes, rng),
+            Self::Handback | Self::CrashLoop => scenario.rank_members(1, rng),
+            Self::PartialReach => {
+                scenario.nodes = 6;
+                scenario.learners = 1;
+                scenario.rank_members(1, rng);
+            }
+            Self::LaggingReplica => {
+                scenario.nodes = 2;
+                scenario.learners = 1;
+            }
             Self::AbsentLearner => {
                 scenario.nodes = 4;
                 scenario.learners = 1;
@@ -145,17 +170,20 @@ impl Drill {
             Self::RestoredVoters => {
                 scenario.nodes = rng.pick(&[2, 4]);
                 scenario.learners = 1;
-                scenario.template.snapshot_entries = rng.pick(&[10, 10_000]);
-                scenario.template.core.trailing_entries = 0;
             }
+            _ => (),
+        }
+    }
+
+    fn choose_limits(self, scenario: &mut Scenario, rng: &mut Rng) {
+        match self {
             Self::Idle => scenario.template.check_interval = Duration::from_secs(2),
             Self::Isolation => scenario.driver_limits.parked_bytes = 4 << 10,
             Self::Announcements => scenario.workload.watchers = 1,
             Self::LargeWrites => scenario.buffer_bytes = 16 << 10,
             Self::WalStall => scenario.driver_limits.wal_backlog = 8,
             Self::SnapshotStall => scenario.template.snapshot_entries = 10,
-            Self::BulkCatchUp => {
-                scenario.nodes = 3;
+            Self::BulkCatchUp | Self::RestoredVoters => {
                 scenario.template.snapshot_entries = rng.pick(&[10, 10_000]);
                 scenario.template.core.trailing_entries = 0;
             }
@@ -186,8 +214,6 @@ impl Drill {
             }
             _ => (),
         }
-        scenario.update_derived();
-        scenario
     }
 }
 

@@ -38,10 +38,10 @@ impl Scenario {
         }
     }
 
-    /// Gives this many random initial members different priorities above 0.
+    /// Gives this many random initial voters different priorities above 0.
     pub(super) fn rank_members(&mut self, count: u64, rng: &mut Rng) {
         let mut priorities = Vec::new();
-        for (priority, position) in (1..).zip(0..self.nodes) {
+        for (priority, position) in (1..).zip(0..self.nodes - self.learners) {
             let priority = if position < count { priority } else { 0 };
             priorities.insert(rng.below(priorities.len() + 1), priority);
         }

@@ -15,6 +15,7 @@ mod memory;
 mod pauses;
 mod priorities;
 mod restores;
+mod serving;
 mod storage_faults;
 
 use std::mem;
@@ -100,6 +101,10 @@ fn script(drill: Drill) -> (&'static str, Script) {
         Drill::Handback => ("a handover fails no request", priorities::handback),
         Drill::CrashLoop => ("a crash loop attracts no leadership", priorities::crash_loop),
         Drill::NearestSuccessor => ("the nearest voter succeeds", priorities::nearest_successor),
+        Drill::PartialReach => ("a handover cuts off no member", priorities::partial_reach),
+        Drill::LaggingReplica => ("the serving state is true", serving::lagging_replica),
+        Drill::CutOffVoter => ("the serving state is true", serving::cut_off_voter),
+        Drill::StartingAndRemoved => ("the serving state is true", serving::starting_and_removed),
         Drill::AbsentLearner => ("a new cluster waits for its learner", distance::absent_learner),
         Drill::Idle => ("an idle cluster stays idle", divergence::idle),
         Drill::DivergedMember => ("a diverged member halts", divergence::diverged_member),

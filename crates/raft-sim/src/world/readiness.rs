@@ -1,12 +1,14 @@
 //! What the readiness probes promise to an operator who waits for them.
 
-use raft_core::{Index, Membership, NodeId};
+use raft_core::{Membership, NodeId};
+use raft_replica::Replica;
+use raft_replica::driver::Serving;
 
 use super::World;
 use crate::agenda::{Event, Party};
 use crate::contact;
-use crate::host::Host;
 use crate::invariants::{Violation, has_quorum};
+use crate::scenario::CONVERGENCE_TIMEOUT_US;
 use crate::sometimes::Mark;
 
 impl World {
@@ -19,14 +21,21 @@ impl World {
 
     /// The server's probe makes a linearizable read, so the node knows of every commit.
     fn is_ready(&self, id: NodeId) -> bool {
-        self.hosts.get(&id).and_then(Host::replica).is_some_and(|replica| {
-            let node = replica.node();
-            self.env.witness.ledger.commit().max(Index(1)) <= node.commit_index()
-                && node.leader().is_some()
-                && node.is_own_member()
-                && !node.is_in_doubt()
-                && !node.awaits_promotion(contact::wants_vote)
-        })
+        let Some(host) = self.hosts.get(&id) else { return false };
+        let can_read = host.replica().map(Replica::node).is_some_and(|node| {
+            self.env.witness.ledger.commit() <= node.commit_index() && node.leader().is_some()
+        });
+        can_read && host.serving().is_some_and(Serving::is_ready)
+    }
+
+    /// Checks that all members serve again after the faults.
+    pub(super) fn check_all_serve(&mut self) -> Result<(), Violation> {
+        if self.run_until(self.env.now_us + CONVERGENCE_TIMEOUT_US, Self::are_all_ready)? {
+            return Ok(());
+        }
+        let states: Vec<_> = self.hosts.iter().map(|(id, host)| (id, host.serving())).collect();
+        let description = format!("the states are {states:?}; {}", self.describe_nodes());
+        Err(Violation::named("all members serve after the faults")(description))
     }
 
     /// Replaces the next disk that is due. The operator relies on the probes alone, so the

@@ -34,6 +34,7 @@ impl World {
         self.check_repairs()?;
         self.check_convergence()?;
         self.check_roles()?;
+        self.check_all_serve()?;
         self.finish_applications()?;
         self.check_priorities()
     }

@@ -201,7 +201,7 @@ fn storage_problems(
         let unapplied = if is_lost { None } else { unapplied_log_message(report, leader) };
         let [snapshots, memory] = space_problems(survey, &survey.nodes, report);
         let disk = status_warnings::full_disk(report);
-        let found = [unapplied, disk, status_warnings::shedding(report), snapshots, memory];
+        let found = [unapplied, disk, status_warnings::not_serving(report), snapshots, memory];
         let node = Some(report.node_id);
         problems.extend(found.into_iter().flatten().map(|text| ProblemText { node, text }));
     }

@@ -20,6 +20,7 @@ pub(super) async fn status_page(instruments: &Instruments, health: &NodeHealth) 
         "id": status.node_id,
         "addr": instruments.context.client_address(Some(health.status.id)),
         "role": role(&status, instruments.context.handle.view()),
+        "state": status.state().name(),
         "term": status.term,
         "leader": status.leader_id,
         "commit": status.commit_index,
@@ -65,7 +66,7 @@ pub(super) async fn status_page(instruments: &Instruments, health: &NodeHealth) 
 fn role(status: &StatusResponse, view: NodeView) -> &'static str {
     match status.role() {
         _ if status.removed => "removed",
-        _ if view.is_joining => "joining",
+        _ if view.is_joining() => "joining",
         Role::Follower => "follower",
         Role::PreCandidate => "pre-candidate",
         Role::Candidate => "candidate",

@@ -12,7 +12,7 @@ impl Instruments {
     pub(super) fn write_etcd(&self, text: &mut MetricsText, health: &NodeHealth, etcd: &Backend) {
         let node = &self.context.node;
         let status = &health.status;
-        let has_leader = u8::from(status.leader.is_some() && !health.is_excluded_from_majority);
+        let has_leader = u8::from(health.has_leader());
         text.gauge("etcd_server_has_leader", "The same as raft_has_leader.", has_leader);
         let is_leader = u8::from(status.leader == Some(status.id));
         text.gauge("etcd_server_is_leader", "The same as raft_is_leader.", is_leader);

@@ -13,9 +13,9 @@ use tonic::Code;
 use super::*;
 use crate::security::access::{Access, KeyAccess};
 use crate::service::calls::ClientConnection;
+use crate::service::dismissal::Dismissal;
 use crate::service::etcd;
 use crate::service::forwarding::testing::{Fixture, SILENT, timed};
-use crate::service::readiness::Readiness;
 use crate::transport::security::Remote;
 
 const READ: &str = "/etcdserverpb.KV/Range";
@@ -38,7 +38,7 @@ fn connect(fixture: &Fixture, access: Access) -> Calls {
         forwarder: Arc::clone(forwarder),
         etcd: Some(etcd::start(forwarder, SigningKey::new(None).unwrap()).unwrap()),
         pages: mpsc::channel(1).0,
-        readiness: Readiness::default(),
+        dismissal: Dismissal::new(&forwarder.context),
     })
 }
 

@@ -78,16 +78,6 @@ async fn catching_up_delays_a_membership_response_by_at_most_an_election_timeout
 }
 
 #[tokio::test(start_paused = true)]
-async fn starting_node_catches_up_as_soon_as_it_has_a_leader() {
-    let fixture = Fixture::new(None, &[rejects_after(0, Refused::Overloaded), SUCCEEDS]);
-    let node = EtcdNode::new(&fixture.forwarder);
-    let election = fixture.set_leader_after(Duration::from_mins(1), SILENT);
-    tokio::join!(catch_up(node.context.handle.clone()), election);
-    assert_eq!(fixture.request_times(), [60_000, 60_010]);
-    assert!(node.has_caught_up());
-}
-
-#[tokio::test(start_paused = true)]
 async fn transfer_waits_through_transient_rejections_only() {
     use TransferRefusal::{Behind, NotAVoter, Slow, TimedOut};
 

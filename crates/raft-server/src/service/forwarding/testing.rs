@@ -6,7 +6,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use raft_config::ClusterSpec;
-use raft_core::{Incarnation, Index, Membership, NodeId, RoleName, Term};
+use raft_core::{Incarnation, Membership, NodeId, RoleName};
 use raft_etcd::WriteDeadline;
 use raft_replica::Refused;
 use tokio::sync::{mpsc, watch};
@@ -49,19 +49,7 @@ pub(crate) struct Fixture {
 impl Fixture {
     /// The event loop repeats the script's last reaction. It never responds if the script is empty.
     pub(crate) fn new(leader: Option<NodeId>, script: &[Reaction]) -> Self {
-        let view = NodeView {
-            role: RoleName::Follower,
-            term: Term(1),
-            leader,
-            is_member: true,
-            is_joining: false,
-            awaits_promotion: false,
-            has_lost_data: false,
-            may_commit: false,
-            removed: false,
-            members_as_of: Index(1),
-            trouble: None,
-        };
+        let view = NodeView::of_member(RoleName::Follower, leader);
         let (handle, channels) = Handle::new(view, 1 << 20, Arc::default());
         let listener = TcpListener::bind("127.0.0.1:0").unwrap();
         let context = ServiceContext { handle, node: Arc::new(node_info(&listener)) };

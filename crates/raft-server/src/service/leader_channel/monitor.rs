@@ -78,7 +78,7 @@ impl ForwardingLink {
 /// Keeps [`ForwardingLink::error`] current until the node stops.
 pub(in crate::service) async fn monitor_forwarding(forwarder: Arc<Forwarder>) {
     let node = &forwarder.context.node;
-    let followed = |view: &NodeView| view.leader.filter(|&id| id != node.id && view.is_member);
+    let followed = |view: &NodeView| view.leader.filter(|&id| id != node.id && view.is_member());
     let mut view = forwarder.context.handle.watch();
     loop {
         let leader = followed(&view.borrow_and_update());

@@ -7,6 +7,7 @@ use futures_util::stream::FuturesUnordered;
 use raft_api::pb::{ClusterMember, ClusterMembers, MemberRecord};
 use raft_config::ClusterSpec;
 use raft_core::{LogId, Membership, NodeId};
+use raft_replica::driver::ServingState;
 use raft_rpc::BidiStream;
 use raft_rpc::dial::dial;
 use tokio::net::TcpStream;
@@ -22,9 +23,33 @@ use crate::transport::security::Security;
 /// instead if it is longer.
 const SERVE_TIMEOUT: Duration = Duration::from_secs(1);
 
-/// The timeout of [`fetch_members`] for connecting, and again for the call. It is raised to at
-/// least two election timeouts, or six round trips.
-const FETCH_TIMEOUT: Duration = Duration::from_secs(2);
+/// The minimum of [`fetch_timeout`].
+const FETCH_TIMEOUT_MIN: Duration = Duration::from_secs(2);
+
+/// The timeout for connecting to another node, and again for the call. Two election timeouts cover
+/// six round trips.
+pub(in crate::service) fn fetch_timeout(config: &ClusterSpec) -> Duration {
+    FETCH_TIMEOUT_MIN.max(2 * config.raft.election_timeout.min())
+}
+
+/// Whether another member's list proves that this node was removed. The local log is not
+/// authoritative: the node may have missed its removal, and a new member receives earlier
+/// configurations that exclude it. A list from before the node was added proves nothing: its member
+/// may have been restored.
+pub(crate) async fn confirms_removal(context: &ServiceContext, list: &ClusterMembers) -> bool {
+    let node = &context.node;
+    let own_cluster_id = node.identity.probable_cluster_id();
+    let is_id_unknown = own_cluster_id == 0;
+    let is_own_cluster =
+        list.cluster == node.config.name && (is_id_unknown || list.cluster_id == own_cluster_id);
+    let is_listed = list.members.iter().any(|member| member.id == node.id.0);
+    if !list.is_current || !is_own_cluster || is_listed {
+        return false;
+    }
+    let Some(status) = context.handle.status().await else { return false };
+    let added_at = status.membership.member_id(node.id).map_or_default(|it| it.since.index);
+    added_at.0 <= list.as_of
+}
 
 /// Describes a possibly stale configuration.
 pub(crate) fn describe(context: &ServiceContext, membership: &Membership) -> ClusterMembers {
@@ -57,7 +82,7 @@ pub(in crate::service) async fn serve_list(context: ServiceContext, mut stream: 
         status = context.handle.status().await;
     }
     // If all disks stall together, the first node to report that must find no healthy peer.
-    let has_trouble = context.handle.view().trouble.is_some()
+    let has_trouble = context.handle.view().serving.state != ServingState::Serving
         || status.as_ref().is_some_and(|status| status.disk_slow);
     let membership = status.map_or_default(|status| status.membership);
     stream.put(&ClusterMembers { is_current, has_trouble, ..describe(&context, &membership) });
@@ -71,7 +96,7 @@ pub(crate) async fn fetch_members(
     security: &Security,
     addresses: &[String],
 ) -> Result<ClusterMembers, String> {
-    let limit = FETCH_TIMEOUT.max(2 * config.raft.election_timeout.min());
+    let limit = fetch_timeout(config);
     let mut calls = FuturesUnordered::new();
     for address in addresses {
         calls.push(async move {

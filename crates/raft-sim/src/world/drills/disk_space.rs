@@ -4,7 +4,9 @@ use std::ops::Range;
 
 use raft_core::{MembershipRefusal, NodeId};
 use raft_kv::Command;
-use raft_replica::driver::{RECOVERY_TIME, STALL_THRESHOLD, Trouble, Write};
+use raft_replica::driver::{
+    ClientPolicy, RECOVERY_TIME, STALL_THRESHOLD, ServingState, Survey, Write,
+};
 use raft_replica::{Consistency, DiskBudget, DiskShare, Outcome, Refused, RequestKind};
 
 use super::{COMMIT_US, Checked, Cluster, MS, SECOND, get, micros, put};
@@ -23,8 +25,8 @@ pub(super) fn sick_follower(cluster: &mut Cluster<'_>) -> Checked {
     let [sick, other] = [cluster.followers[0], cluster.followers[1]];
     let duration_us = micros(STALL_THRESHOLD) + 2 * SECOND;
     let until_us = cluster.now_us() + duration_us;
-    let trouble = cluster.rng.pick(&[Trouble::DiskFull, Trouble::DiskStalled]);
-    if trouble == Trouble::DiskFull {
+    let trouble = cluster.rng.pick(&[ServingState::DiskFull, ServingState::DiskStalled]);
+    if trouble == ServingState::DiskFull {
         cluster.host(sick).disk().limit(Some(0));
     } else {
         cluster.host(sick).stall(until_us);
@@ -33,17 +35,22 @@ pub(super) fn sick_follower(cluster: &mut Cluster<'_>) -> Checked {
         cluster.commit(8 << 10)?;
         let read = cluster.send(other, get(Consistency::Linearizable));
         cluster.expect_success(read, COMMIT_US)?;
-        expect_trouble(cluster, other, None)?;
+        cluster.expect_serving(other, ServingState::Serving, ClientPolicy::Accept)?;
         cluster.sleep(100 * MS)?;
     }
-    expect_trouble(cluster, sick, Some(trouble))?;
+    cluster.expect_serving(sick, trouble, ClientPolicy::Accept)?;
+    // Its clients would gain nothing from members that cannot commit.
+    cluster.report_survey(sick, Survey { serving: [other].into(), ..Survey::default() })?;
+    cluster.expect_serving(sick, trouble, ClientPolicy::Accept)?;
+    cluster.survey(sick)?;
+    cluster.expect_serving(sick, trouble, ClientPolicy::TurnAway)?;
 
     cluster.sleep(until_us - cluster.now_us())?;
     cluster.host(sick).disk().limit(None);
     cluster.sleep(SECOND)?;
-    expect_trouble(cluster, sick, Some(trouble))?;
+    cluster.expect_serving(sick, trouble, ClientPolicy::TurnAway)?;
     cluster.sleep(micros(RECOVERY_TIME))?;
-    expect_trouble(cluster, sick, None)
+    cluster.expect_serving(sick, ServingState::Serving, ClientPolicy::Accept)
 }
 
 /// Clients overwrite and add keys until the quota is full. No disk runs out of space, and deleting
@@ -204,9 +211,4 @@ fn delete_keys(cluster: &mut Cluster<'_>, sizes: Range<usize>) -> Checked {
         cluster.expect_success(deletion, SECOND)?;
     }
     Ok(())
-}
-
-fn expect_trouble(cluster: &mut Cluster<'_>, id: NodeId, expected: Option<Trouble>) -> Checked {
-    let found = cluster.host(id).trouble();
-    cluster.ensure(found == expected, &format!("{id} reports {found:?} instead of {expected:?}"))
 }

@@ -99,6 +99,31 @@ pub(super) fn crash_loop(cluster: &mut Cluster<'_>) -> Checked {
     cluster.world.check_preferred_leader(cluster.now_us() + penalty_us)
 }
 
+/// The preferred leader returns, but its link to one member fails in one direction. It leads again
+/// only once that link works, even if the leader shuts down.
+pub(super) fn partial_reach(cluster: &mut Cluster<'_>) -> Checked {
+    let ranking = await_preferred(cluster)?;
+    let preferred = ranking[0];
+    cluster.kill(preferred);
+    cluster.await_leader(SECOND)?;
+    let followers = Vec::from_iter(ranking[1..].iter().copied().filter(|&id| id != cluster.leader));
+    let member = cluster.rng.pick(&followers);
+    let link = [cluster.rng.pick(&[(preferred, member), (member, preferred)])];
+    cluster.world.env.network.cut(&link);
+    cluster.start(preferred)?;
+    cluster.without_election(|cluster| cluster.sleep(2 * SETTLE_US))?;
+    let unreached = cluster.node(cluster.leader).pending_handover().map(|it| it.unreached);
+    cluster
+        .ensure(unreached == Some(vec![member]), &format!("the leader reports {unreached:?}"))?;
+
+    let former = cluster.leader;
+    cluster.world.on_host(former, Host::stop);
+    let successor = cluster.expect_successor(100 * MS)?;
+    cluster.ensure(successor != preferred, &format!("{preferred} has cut off {member}"))?;
+    cluster.world.env.network.mend(&link);
+    cluster.world.check_preferred_leader(cluster.now_us() + SETTLE_US + HANDOVER_US)
+}
+
 /// All priorities are equal, and the leader shuts down. The nearest follower succeeds it.
 pub(super) fn nearest_successor(cluster: &mut Cluster<'_>) -> Checked {
     let nearest = cluster.rng.pick(&cluster.followers);

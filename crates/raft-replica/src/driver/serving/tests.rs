@@ -1,10 +1,11 @@
 //! Tests how a node tells joining from being removed. In both cases, its configuration omits it.
 
 use raft_core::{
-    Append, Body, ClusterId, Config, Entry, Incarnation, Input, Instant, LogId, Member, MemberId,
-    Membership, Message, Payload, Restored,
+    Append, Body, ClusterId, Config, Entry, Incarnation, Index, Input, LogId, Member, MemberId,
+    Membership, Message, Payload, Restored, Term,
 };
 
+use super::MemberStatus::{Added, Full, Removed, Waiting};
 use super::*;
 
 const LEADER: NodeId = NodeId(1);
@@ -45,21 +46,14 @@ fn receive(node: &mut Node, body: Body) {
     node.step(Instant(0), Input::Message(message));
 }
 
-fn standing(node: &Node) -> &'static str {
-    let view = NodeView::from_node(node);
-    match (view.is_joining, view.is_member, view.removed) {
-        (false, false, false) => "waiting",
-        (true, false, false) => "joining",
-        (false, true, false) => "member",
-        (false, false, true) => "removed",
-        _ => panic!("contradictory: {view:?}"),
-    }
+fn status(node: &Node) -> MemberStatus {
+    MemberStatus::of(node, |_| false)
 }
 
 #[test]
 fn a_node_is_joining_from_its_first_entries_until_a_removal_notice() {
     let mut node = start(Restored::default());
-    assert_eq!(standing(&node), "waiting");
+    assert_eq!(status(&node), Waiting);
     let append = Append {
         prev: LogId::ZERO,
         entries: log(1).into(),
@@ -69,9 +63,9 @@ fn a_node_is_joining_from_its_first_entries_until_a_removal_notice() {
     };
     receive(&mut node, Body::Append(append));
     assert_eq!(node.commit_index(), Index(1));
-    assert_eq!(standing(&node), "joining");
+    assert_eq!(status(&node), Added);
     receive(&mut node, Body::Removed { as_of: id(3) });
-    assert_eq!(standing(&node), "removed");
+    assert_eq!(status(&node), Removed);
 }
 
 #[test]
@@ -79,11 +73,11 @@ fn a_restart_confuses_neither_a_joining_nor_a_removed_node() {
     let mut disk = Restored::default();
     disk.hard_state.term = Term(1);
     disk.hard_state.peers.insert(MemberId { node: ME, since: id(2) }, INCARNATION);
-    for (length, expected) in [(0, "joining"), (1, "joining"), (2, "member"), (3, "removed")] {
+    for (length, expected) in [(0, Added), (1, Added), (2, Full), (3, Removed)] {
         disk.entries = log(length);
-        assert_eq!(standing(&start(disk.clone())), expected, "{length} entries");
+        assert_eq!(status(&start(disk.clone())), expected, "{length} entries");
     }
     // Log compaction prunes the incarnations of former members.
     disk.hard_state.peers.clear();
-    assert_eq!(standing(&start(disk)), "removed");
+    assert_eq!(status(&start(disk)), Removed);
 }
