@@ -11,7 +11,7 @@ from pathlib import Path
 
 from guides.machines import Failure, require, run
 
-from .cluster import ENDPOINTS, RaftCluster, created_at, make_leader, put
+from .cluster import ENDPOINTS, Cluster, RaftCluster, created_at, make_leader, put
 from .sandbox import (
     AFFECTED,
     LEADER,
@@ -87,7 +87,7 @@ def start_patroni(sandbox: Sandbox) -> subprocess.Popen[str]:
     return sandbox.spawn("patroni", [*as_nobody, DEBIAN_PYTHON, "-m", "patroni", home / "patroni.yaml"], env)
 
 
-def measure(cluster: RaftCluster, inserts: Inserts) -> None:
+def measure(cluster: Cluster, inserts: Inserts) -> None:
     sandbox = cluster.sandbox
     cluster.start_all()
     make_leader(LEADER)
