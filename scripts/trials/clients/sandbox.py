@@ -26,6 +26,8 @@ PATIENCE_S = 40
 # No interface has this address, so frames to it vanish without an error.
 NOWHERE = "02:00:00:00:ff:ff"
 SLOW_RATE = "2mbit"
+# Half a second of traffic. With the default queue, even new connections time out.
+SLOW_QUEUE = "128kb"
 # etcd preallocates two files of 64 MB.
 DISK_SIZE = "200M"
 
@@ -148,6 +150,7 @@ class Sandbox:
         """Limits the rate from each healthy member to the affected one."""
         rules = f"""qdisc add dev eth0 root handle 1: htb
                     class add dev eth0 parent 1: classid 1:1 htb rate {SLOW_RATE}
+                    qdisc add dev eth0 parent 1:1 bfifo limit {SLOW_QUEUE}
                     filter add dev eth0 parent 1: protocol ip u32 match ip dst {host(AFFECTED)} flowid 1:1\n"""
         for member in HEALTHY:
             run(*self.networks[member].enter, "tc", "-batch", "-", stdin=rules)
