@@ -162,7 +162,12 @@ pub trait Environment<S: StateMachine> {
     /// Whether a learner with this contact is to be promoted once it has caught up.
     fn wants_vote(&self, contact: &Bytes) -> bool;
 
-    /// The same contact, with or without that mark.
+    /// Whether such a learner is meant to vote, although an operator may have to promote it.
+    fn is_future_voter(&self, contact: &Bytes) -> bool {
+        self.wants_vote(contact)
+    }
+
+    /// The same contact, with or without the mark of [`Environment::wants_vote`].
     fn with_wants_vote(&self, contact: &Bytes, wants: bool) -> Bytes;
 }
 
@@ -381,6 +386,7 @@ impl<S: StateMachine> Driver<S> {
             self.wal_watchdog.next_deadline(),
             self.snapshot_watchdog.next_deadline(),
             self.health.next_deadline(self.replica.node().config()),
+            self.others.next_deadline(),
         ];
         let replica_deadline =
             timers.into_iter().flatten().fold(self.replica.next_deadline(), Instant::min);

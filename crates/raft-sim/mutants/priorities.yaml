@@ -94,8 +94,8 @@
     - test raft-core priority::graceful_handover_picks_the_next_priority
   places:
     - file: crates/raft-core/src/transfer.rs
-      find: (self.priority_of(*id), Reverse(
-      replace: (*id == self.config.id, Reverse(
+      find: self.priority_of(*id), distance,
+      replace: '*id == self.config.id, distance,'
 
 - name: a handover among equal priorities ignores the distance
   found_by:

@@ -13,8 +13,8 @@
     - simulation
   places:
     - file: crates/raft-replica/src/driver/health.rs
-      find: 'const LEADERLESS_TIMEOUTS: u32 = 3;'
-      replace: 'const LEADERLESS_TIMEOUTS: u32 = 0;'
+      find: 'since.after(LEADERLESS_TIMEOUTS * config.election_timeout)'
+      replace: 'since.after(LEADERLESS_TIMEOUTS * config.heartbeat)'
 
 - name: a lagging read replica turns its clients away
   found_by:
@@ -29,8 +29,8 @@
     - simulation
   places:
     - file: crates/raft-replica/src/driver/serving.rs
-      find: 'turn_away_after(RECOVERY_TIME)'
-      replace: 'turn_away_after(RECOVERY_TIME * 0)'
+      find: 'is_outdone_for(RECOVERY_TIME)'
+      replace: 'is_outdone_for(RECOVERY_TIME * 0)'
 
 - name: a node sends its clients to members that cannot commit
   found_by:

@@ -21,9 +21,9 @@ use crate::StateMachine;
 /// outlasts an election.
 const SURVEY_VALIDITY: Duration = Duration::from_secs(3);
 
-/// When an outage ends, a starting node keeps accepting clients for this long. It usually catches
-/// up sooner.
-const OUTAGE_GRACE: Duration = Duration::from_secs(1);
+/// A node disturbs no client for this long after it has stopped serving, or after an outage has
+/// ended. By then, it has usually recovered, or found that no other member serves.
+const GRACE: Duration = Duration::from_secs(1);
 
 /// Whether a node serves, or the most important reason why it does not.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -72,6 +72,9 @@ pub enum MemberStatus {
 pub enum ClientPolicy {
     /// The node serves what it can.
     Accept,
+    /// The node serves what it can, but clients that try several members should prefer another. The
+    /// node cannot tell whether one serves.
+    Discourage,
     /// Clients that balance between members must not choose this one. It serves what it can to the
     /// others, because it does not know of a better member.
     Deflect,
@@ -109,6 +112,9 @@ pub struct Survey {
 /// What the surveys have shown since the node last served.
 #[derive(Debug, Default)]
 pub(super) struct Others {
+    /// When the node stopped serving.
+    since: Option<Instant>,
+    is_grace_over: bool,
     /// The first and the last time that they served better than this node.
     better: Option<(Instant, Instant)>,
     /// When the last outage stops counting, if there was one.
@@ -126,9 +132,17 @@ struct Situation {
     /// Whether this process has ever been in [`ServingState::Serving`].
     has_served: bool,
     is_outage: bool,
+    is_grace_over: bool,
     /// For how long other members have served better, if they do.
     outdone_for: Option<Duration>,
     lag_threshold: Duration,
+}
+
+impl Others {
+    /// When the grace period ends.
+    pub(super) fn next_deadline(&self) -> Option<Instant> {
+        self.since.filter(|_| !self.is_grace_over).map(|since| since.after(GRACE))
+    }
 }
 
 impl MemberStatus {
@@ -168,20 +182,22 @@ impl ClientPolicy {
     fn decide(situation: Situation) -> Self {
         use ServingState as State;
         let is_outdone_for = |min| situation.outdone_for.is_some_and(|time| min <= time);
-        let turn_away_after = |min| if is_outdone_for(min) { Self::TurnAway } else { Self::Accept };
         match situation.state {
             // A leader serves the others' clients anyway. It transfers leadership if it can.
             _ if situation.is_leader => Self::Accept,
-            // A stopping node closes its port.
-            State::Serving | State::Stopping => Self::Accept,
             State::Removed => Self::TurnAway,
-            State::DiskFull | State::DiskStalled => turn_away_after(Duration::ZERO),
+            State::DiskFull | State::DiskStalled if is_outdone_for(Duration::ZERO) => {
+                Self::TurnAway
+            }
             // Its clients chose it for local reads, and may know no other member.
             State::Lagging | State::CutOff | State::Disputed if situation.is_read_replica => {
                 Self::Accept
             }
             // The delay hides that the nodes of a cluster never recover at quite the same time.
-            State::Lagging | State::CutOff | State::Disputed => turn_away_after(RECOVERY_TIME),
+            State::Lagging | State::CutOff | State::Disputed if is_outdone_for(RECOVERY_TIME) => {
+                Self::TurnAway
+            }
+            State::CutOff if situation.is_grace_over && !situation.is_outage => Self::Discourage,
             State::Starting | State::Joining if is_outdone_for(situation.lag_threshold) => {
                 Self::TurnAway
             }
@@ -191,6 +207,8 @@ impl ClientPolicy {
                 Self::Accept
             }
             State::Starting | State::Joining => Self::Deflect,
+            // A stopping node closes its port instead.
+            _ => Self::Accept,
         }
     }
 }
@@ -273,7 +291,7 @@ impl<S: StateMachine> Driver<S> {
         if survey.is_outage {
             others.outage_until = Some(Instant(u64::MAX));
         } else {
-            others.outage_until = others.outage_until.map(|at| at.min(now.after(OUTAGE_GRACE)));
+            others.outage_until = others.outage_until.map(|at| at.min(now.after(GRACE)));
         }
         // Before it has served, a node may simply not have been added yet.
         others.has_confirmed_removal |= survey.is_removed && self.has_served;
@@ -281,7 +299,7 @@ impl<S: StateMachine> Driver<S> {
 
     pub(super) fn update_serving(&mut self, now: Instant, env: &impl Environment<S>) {
         let node = self.replica.node();
-        let member = match MemberStatus::of(node, |contact| env.wants_vote(contact)) {
+        let member = match MemberStatus::of(node, |contact| env.is_future_voter(contact)) {
             _ if self.others.has_confirmed_removal => MemberStatus::Removed,
             member if member.is_listed() && self.health.is_ignored() => MemberStatus::InDoubt,
             member => member,
@@ -290,6 +308,9 @@ impl<S: StateMachine> Driver<S> {
         if state == ServingState::Serving {
             self.has_served = true;
             self.others = Others::default();
+        } else {
+            self.others.since.get_or_insert(now);
+            self.others.is_grace_over |= self.others.next_deadline().is_some_and(|at| at <= now);
         }
         let validity = SURVEY_VALIDITY + 2 * node.config().election_timeout;
         self.others.better.take_if(|(_, last)| last.after(validity) <= now);
@@ -301,6 +322,7 @@ impl<S: StateMachine> Driver<S> {
             is_read_replica: !node.membership().is_voter(node.id()),
             has_served: self.has_served,
             is_outage: self.others.outage_until.is_some_and(|until| now < until),
+            is_grace_over: self.others.is_grace_over,
             outdone_for: self.others.better.map(|(first, last)| last.since(first)),
             lag_threshold: lag_threshold(node.config()),
         });

@@ -59,6 +59,10 @@ impl<S: StateMachine> Environment<S> for Outputs<S> {
         MemberRecord::decode(contact.clone()).is_ok_and(|record| record.wants_vote)
     }
 
+    fn is_future_voter(&self, contact: &Bytes) -> bool {
+        raft_api::contact::is_future_voter(contact)
+    }
+
     fn with_wants_vote(&self, contact: &Bytes, wants_vote: bool) -> Bytes {
         let record = MemberRecord::decode(contact.clone()).unwrap_or_default();
         MemberRecord { wants_vote, ..record }.encode_to_vec().into()

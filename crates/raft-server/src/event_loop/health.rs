@@ -63,7 +63,8 @@ impl<S: StateMachine> EventLoop<S> {
         let serving = self.view.serving;
         let node = self.me;
         match (before.clients, serving.clients) {
-            (ClientPolicy::Accept | ClientPolicy::Deflect, ClientPolicy::TurnAway) => {
+            (ClientPolicy::TurnAway, ClientPolicy::TurnAway) => (),
+            (_, ClientPolicy::TurnAway) => {
                 let reason = serving.reason();
                 tracing::warn!(%node, "turning clients away to the other nodes, because {reason}");
             }

@@ -6,6 +6,9 @@
 //! Most gRPC libraries send nothing before the server's half of the HTTP/2 handshake, so a node
 //! that does not accept applications closes their connections. `raft-client` and HTTP/1 clients
 //! send their request at once, so the node can tell whether they are operators.
+//!
+//! A node that only discourages clients delays the handshake. A library with several addresses
+//! tries the next one after 250 ms (Happy Eyeballs), and one with a single address gets through.
 
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
@@ -21,8 +24,8 @@ use tonic::Status;
 use super::ServiceContext;
 use super::route_table::{Api, Audience, Route};
 
-/// How long a new connection may wait for the node to accept it, and has to send a request. The
-/// election timeout is used instead if it is longer.
+/// How long a new connection may wait for the node to accept it, and has to send a request. Before
+/// the node closes it, that is at least an election timeout.
 const HANDSHAKE_GRACE: Duration = Duration::from_secs(1);
 
 /// Decides when a connection must close because of the node's state.
@@ -50,14 +53,15 @@ impl Dismissal {
 
     /// Resolves to whether a client that waits for the handshake gets it. `None`: at once.
     pub(super) fn handshake(&self, context: &ServiceContext) -> Option<BoxFuture<'static, bool>> {
-        if self.initial == ClientPolicy::Accept {
-            return None;
-        }
-        let grace = HANDSHAKE_GRACE.max(context.election_timeout());
+        let grace = match self.initial {
+            ClientPolicy::Accept => return None,
+            ClientPolicy::Discourage => HANDSHAKE_GRACE,
+            _ => HANDSHAKE_GRACE.max(context.election_timeout()),
+        };
         let mut policy = self.policy.clone();
         let accepted = async move {
-            let accepted = policy.wait_for(|policy| *policy == ClientPolicy::Accept);
-            timeout(grace, accepted).await.is_ok_and(|policy| policy.is_ok())
+            drop(timeout(grace, policy.wait_for(|policy| *policy == ClientPolicy::Accept)).await);
+            *policy.borrow() <= ClientPolicy::Discourage
         };
         Some(accepted.boxed())
     }

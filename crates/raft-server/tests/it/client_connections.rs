@@ -19,9 +19,6 @@ const SETTINGS: u8 = 4;
 const PING: u8 = 6;
 const GOAWAY: u8 = 7;
 
-/// Long enough for a node to probe the other nodes twice.
-const HELD: Duration = Duration::from_millis(1200);
-
 /// A connection that waits for the server's settings, as most gRPC libraries do.
 struct Connection(TcpStream);
 
@@ -45,10 +42,12 @@ impl Connection {
         }
         false
     }
+}
 
-    async fn is_held(&mut self) -> bool {
-        timeout(HELD, self.receives(SETTINGS)).await.is_err()
-    }
+/// Whether the node completes the HTTP/2 handshake, for which etcdctl waits. Otherwise it must
+/// close the connection.
+pub(crate) async fn accepts_etcdctl(cluster: &Cluster, id: u64) -> bool {
+    Connection::open(cluster, id).await.receives(SETTINGS).await
 }
 
 /// Reads and writes with a client that balances over all nodes.
@@ -67,7 +66,7 @@ async fn assert_balanced_calls_succeed(cluster: &Cluster) {
 }
 
 #[tokio::test]
-async fn restarted_member_holds_clients_until_it_has_caught_up() {
+async fn restarted_member_refuses_clients_until_it_has_caught_up() {
     let mut cluster = Cluster::started(3);
     cluster.put("a", b"old").await;
     until("the write", async || cluster.status(2).await.durable_index > 0).await;
@@ -82,8 +81,7 @@ async fn restarted_member_holds_clients_until_it_has_caught_up() {
     cluster.run(2, command);
 
     // The proxies forward nothing yet.
-    let mut connection = Connection::open(&cluster, 2).await;
-    assert!(tokio::join!(connection.is_held(), assert_balanced_calls_succeed(&cluster)).0);
+    assert!(!tokio::join!(accepts_etcdctl(&cluster, 2), assert_balanced_calls_succeed(&cluster)).0);
     within(cluster.status(2)).await;
 
     let relays = proxies.into_iter().map(|(proxy, target)| async move {
@@ -93,13 +91,14 @@ async fn restarted_member_holds_clients_until_it_has_caught_up() {
         }
     });
     let _running: JoinSet<()> = relays.collect();
-    assert!(connection.receives(SETTINGS).await);
+    until("a handshake", async || accepts_etcdctl(&cluster, 2).await).await;
 }
 
 #[tokio::test]
 async fn joining_node_accepts_clients_only_while_no_other_node_serves() {
     let mut cluster = Cluster::with_newcomers(1, 1);
     cluster.join(2);
+    until("a handshake", async || accepts_etcdctl(&cluster, 2).await).await;
     let mut during_outage = Connection::open(&cluster, 2).await;
     assert!(during_outage.receives(SETTINGS).await);
 
@@ -107,7 +106,7 @@ async fn joining_node_accepts_clients_only_while_no_other_node_serves() {
     cluster.put("a", b"old").await;
     assert!(during_outage.receives(GOAWAY).await);
     drop(during_outage);
-    until("a held connection", async || Connection::open(&cluster, 2).await.is_held().await).await;
+    assert!(!accepts_etcdctl(&cluster, 2).await);
     assert_balanced_calls_succeed(&cluster).await;
 }
 
@@ -116,7 +115,7 @@ async fn members_without_a_quorum_accept_clients() {
     let mut cluster = Cluster::new(4);
     cluster.start(1);
     cluster.start(2);
-    assert!(Connection::open(&cluster, 1).await.receives(SETTINGS).await);
+    until("a handshake", async || accepts_etcdctl(&cluster, 1).await).await;
 }
 
 /// Completes a read only after the stopping node has closed its port. Returns whether it succeeded.

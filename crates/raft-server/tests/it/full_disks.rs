@@ -1,7 +1,5 @@
 //! What clients see if a node's disk is full, or is too small for their data.
 
-use std::time::Duration;
-
 use futures_util::stream::{self, StreamExt as _};
 use raft_api::etcd::kv_client::KvClient;
 use raft_api::etcd::lock_client::LockClient;
@@ -14,8 +12,6 @@ use raft_api::etcd::{
 use raft_api::pb::cluster_rpc_client::ClusterRpcClient;
 use raft_api::pb::{self, DiskSpace};
 use test_support::{Cluster, TIME_LIMIT, connect, text, until};
-use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
-use tokio::net::TcpStream;
 use tokio::task::JoinSet;
 use tokio::time::timeout;
 use tonic::transport::Channel;
@@ -24,7 +20,9 @@ use tonic_health::pb::HealthCheckRequest;
 use tonic_health::pb::health_check_response::ServingStatus;
 use tonic_health::pb::health_client::HealthClient;
 
+use crate::client_connections::accepts_etcdctl;
 use crate::disk_faults::SmallDisk;
+use crate::removed::post;
 use crate::scrape::Scrape;
 
 /// Starts a cluster in which each node has a disk of 32 MiB, or skips the test.
@@ -112,6 +110,9 @@ async fn a_follower_turns_its_clients_away_until_it_has_space() {
     let rejected = put(dial(&cluster, full).await, "rejected".to_owned()).await;
     assert_eq!(rejected.unwrap_err().code(), Code::Unavailable);
     assert_eq!(cluster.get("rejected").await, None);
+    // Patroni retries an error at the same member, and Node.js waits for a handshake forever.
+    assert_eq!(post(&cluster, full, "/v3/lease/keepalive", r#"{"ID": 1}"#).await, "");
+    assert!(!accepts_etcdctl(&cluster, full).await);
 
     disk_of(&disks, full).free();
     until("the node to serve", async || health(&cluster, full).await == ServingStatus::Serving)
@@ -302,14 +303,6 @@ async fn the_smallest_disk_limits_the_quota() {
     assert!(status.contains("quota that the disk of n3 allows"), "{status}");
     let memory = text(&cluster.run_client(&["status", "--memory"]).stderr);
     assert!(memory.contains("the disk of n3 limits the cluster's quota to 5"), "{memory}");
-}
-
-/// Whether the node completes the HTTP/2 handshake, for which etcdctl waits.
-async fn accepts_etcdctl(cluster: &Cluster, id: u64) -> bool {
-    const PREFACE_AND_SETTINGS: &[u8] = b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n\0\0\0\x04\0\0\0\0\0";
-    let mut socket = TcpStream::connect(cluster.client_address(id)).await.unwrap();
-    socket.write_all(PREFACE_AND_SETTINGS).await.unwrap();
-    timeout(Duration::from_secs(1), socket.read_u8()).await.is_ok_and(|byte| byte.is_ok())
 }
 
 #[tokio::test]

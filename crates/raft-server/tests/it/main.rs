@@ -54,6 +54,7 @@ mod probe;
 mod recording;
 mod recover;
 mod rejoin;
+mod removed;
 mod request_budget;
 mod requests;
 mod rolling_update;

@@ -71,7 +71,7 @@ impl fmt::Display for Finder {
 }
 
 /// The definition files, in the order in which their mutants run.
-pub(super) const FILES: [&str; 16] = [
+pub(super) const FILES: [&str; 17] = [
     "elections",
     "replication",
     "clients",
@@ -88,6 +88,7 @@ pub(super) const FILES: [&str; 16] = [
     "eviction",
     "repairs",
     "priorities",
+    "serving",
 ];
 
 /// All mutants.

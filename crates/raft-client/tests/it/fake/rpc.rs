@@ -386,6 +386,7 @@ impl ManagementRpc for Node {
             uptime_ms: uptime.as_millis().try_into().unwrap(),
             is_in_doubt: world.in_doubt.contains(&self.id),
             is_disputed: world.disputed.contains(&self.id),
+            state: pb::ServingState::Serving.into(),
             readmitting: world.readmitting.clone(),
             version: env!("CARGO_PKG_VERSION").to_owned(),
             data_dir: format!("/data/n{}", self.id),

@@ -48,6 +48,7 @@ pub(crate) struct Fixture {
 
 impl Fixture {
     /// The event loop repeats the script's last reaction. It never responds if the script is empty.
+    /// Without a leader, it reports after three election timeouts that the node is cut off.
     pub(crate) fn new(leader: Option<NodeId>, script: &[Reaction]) -> Self {
         let view = NodeView::of_member(RoleName::Follower, leader);
         let (handle, channels) = Handle::new(view, 1 << 20, Arc::default());
@@ -58,6 +59,12 @@ impl Fixture {
         let (times, requests) = watch::channel(Vec::new());
         let mut event_loop = JoinSet::new();
         event_loop.spawn(drive(channels.requests, script.to_vec(), times));
+        if leader.is_none() {
+            event_loop.spawn(async move {
+                sleep(3 * SECOND).await;
+                channels.signals.view.send_modify(|view| view.is_behind = true);
+            });
+        }
         Self { forwarder, listener, view: channels.view, requests, _event_loop: event_loop }
     }
 

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use raft_core::{MembershipChange, NodeId};
-use raft_replica::driver::ClientPolicy::{self, Accept, Deflect, TurnAway};
+use raft_replica::driver::ClientPolicy::{self, Accept, Deflect, Discourage, TurnAway};
 use raft_replica::driver::ServingState::{self, CutOff, Lagging, Removed, Serving, Starting};
 use raft_replica::driver::{Operation, RECOVERY_TIME, STALL_THRESHOLD, Survey};
 use raft_replica::{Consistency, Outcome, Refused};
@@ -39,7 +39,7 @@ pub(super) fn cut_off_voter(cluster: &mut Cluster<'_>) -> Checked {
     let election_us = cluster.world.env.scenario.election_us();
     let all_links = cluster.world.env.network.crossing(&BTreeSet::from([voter]));
     let (links, state, clients) = match cluster.rng.below(3) {
-        0 => (all_links, CutOff, Accept),
+        0 => (all_links, CutOff, Discourage),
         1 => (vec![(leader, voter), (voter, leader)], CutOff, TurnAway),
         _ => (vec![(voter, leader)], Lagging, TurnAway),
     };
@@ -55,8 +55,10 @@ pub(super) fn cut_off_voter(cluster: &mut Cluster<'_>) -> Checked {
     cluster.expect_serving(voter, state, Accept)?;
     cluster.keep_surveying(voter, micros(RECOVERY_TIME) + SECOND)?;
     cluster.expect_serving(voter, state, clients)?;
-    if clients == Accept {
+    if clients == Discourage {
         expect_stale_read(cluster, voter)?;
+        cluster.report_survey(voter, Survey { is_outage: true, ..Survey::default() })?;
+        cluster.expect_serving(voter, state, Accept)?;
     } else {
         expect_redirect(cluster, voter, (state == Lagging).then_some(leader))?;
     }
