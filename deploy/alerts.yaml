@@ -154,3 +154,9 @@ groups:
         annotations:
           summary: '{{ $labels.job }}: {{ if eq $labels.of "ca" }}the CA certificate in ca.crt{{ else }}the certificate{{ end }} on node {{ $labels.instance }} expires in {{ $value | humanizeDuration }}'
           runbook: docs/reference/monitoring.md#raftcertificateexpires
+      - alert: RaftClientCertificateExpires
+        expr: min by (job) (raft_client_certificate_expiry_seconds > 0) - time() < 30 * 24 * 3600
+        labels: {severity: warning}
+        annotations:
+          summary: '{{ $labels.job }}: the certificate of a client {{ if gt $value 0.0 }}expires in {{ $value | humanizeDuration }}{{ else }}has expired{{ end }}'
+          runbook: docs/reference/monitoring.md#raftclientcertificateexpires

@@ -347,6 +347,21 @@ tests:
               summary: "raft: the certificate on node b expires in 29d 22h 0m 0s"
               runbook: docs/reference/monitoring.md#raftcertificateexpires
 
+  - name: the certificate of a client of node b expires after 30 days and 2 hours, and node c has no clients
+    interval: 1h
+    input_series:
+      - {series: 'raft_client_certificate_expiry_seconds{job="raft", instance="b"}', values: '2599200x10'}
+      - {series: 'raft_client_certificate_expiry_seconds{job="raft", instance="c"}', values: '0x10'}
+    alert_rule_test:
+      - {eval_time: 1h, alertname: RaftClientCertificateExpires}
+      - eval_time: 4h
+        alertname: RaftClientCertificateExpires
+        exp_alerts:
+          - exp_labels: {severity: warning, job: raft}
+            exp_annotations:
+              summary: "raft: the certificate of a client expires in 29d 22h 0m 0s"
+              runbook: docs/reference/monitoring.md#raftclientcertificateexpires
+
   - name: only node a has heard of the last backup, which was taken after 10 hours
     interval: 1m
     input_series:

@@ -2,7 +2,8 @@
 //!
 //! `ca.crt` is the bundle of trusted CAs, newest first. `ca.key` holds the newest CA and its key.
 //! Each node has two files, such as `n1.crt` and `n1.key`. Each client has a single file, such as
-//! `admin.pem`, which includes the CA bundle.
+//! `admin.pem`, which includes the CA bundle. `ca.crl` lists the revoked certificates, and
+//! `ca.issued` remembers those that can still be revoked.
 //!
 //! A CA created by this module cross-signs its successor. The cross-certificate is stored in
 //! `ca.key` and included in the chains that the successor issues, so processes with the old files
@@ -13,12 +14,14 @@
 //! `authority of prod 0123abcd`. No other key is ever replaced.
 
 pub mod bundle;
+pub mod crl;
 mod directory;
 mod error;
 mod key;
 pub mod node;
 pub mod ports;
 pub mod presented;
+mod revoke;
 mod stored;
 #[cfg(test)]
 mod tests;
@@ -35,6 +38,7 @@ use rcgen::{
 };
 use time::{Duration, OffsetDateTime};
 
+use self::crl::Revocations;
 use self::directory::{Directory, has_only_keys_of};
 use self::error::IssueError;
 use self::key::Key;
@@ -62,6 +66,8 @@ pub(crate) struct CertificatePlan {
     pub(crate) nodes: Vec<(NodeId, BTreeSet<String>)>,
     /// Additional clients. `admin` always has a certificate, and existing ones are renewed.
     pub(crate) clients: BTreeSet<String>,
+    /// The clients and nodes whose certificates are to be revoked.
+    pub(crate) revoke: BTreeSet<String>,
 }
 
 /// The renewal or CA rotation step to perform.
@@ -80,6 +86,8 @@ pub(crate) enum Change {
 pub(crate) struct IssueReport {
     /// The files that were written.
     pub(crate) written: Vec<PathBuf>,
+    /// The number of certificates that were revoked.
+    pub(crate) revoked: usize,
     /// Whether a new CA was added to existing ones, and has yet to issue certificates.
     pub(crate) has_pending_ca: bool,
     /// The number of trusted CAs.
@@ -92,6 +100,7 @@ pub(crate) struct IssueReport {
 
 const CA: &str = "ca.crt";
 const CA_KEY: &str = "ca.key";
+const CRL: &str = "ca.crl";
 
 /// The trusted CAs and the certificate directory.
 struct Issuer<'a> {
@@ -106,6 +115,7 @@ struct Issuer<'a> {
     issued: Vec<IssuedCertificate>,
     /// The certificates that this command created earlier. It may replace their keys.
     own: Vec<StoredCertificate>,
+    revoked: Revocations,
     report: IssueReport,
 }
 
@@ -123,6 +133,7 @@ pub(crate) fn issue(plan: &CertificatePlan, change: Change) -> Result<IssueRepor
     let mut issuer = Issuer::open(plan)?;
     let is_first = issuer.ca_certs.is_empty();
     let is_new = issuer.add_ca_to_bundle()?;
+    issuer.revoke()?;
     let old = issuer.ca_certs.first().filter(|ca| ca.expires < issuer.now + RENEWAL_WINDOW);
     match change {
         // A new CA would cut the holders of these certificates off from their cluster.
@@ -148,8 +159,12 @@ pub(crate) fn issue(plan: &CertificatePlan, change: Change) -> Result<IssueRepor
         Change::RemoveOldCas => issuer.remove_old_cas()?,
     }
     issuer.update_clients()?;
+    issuer.record_issued()?;
     let Issuer { dir, own, ca_certs, report, .. } = issuer;
-    Ok(IssueReport { written: dir.commit(&own)?, ca_count: ca_certs.len(), ..report })
+    let mut written = dir.commit(&own)?;
+    // The operator does nothing with this file.
+    written.retain(|path| !path.ends_with(revoke::ISSUED));
+    Ok(IssueReport { written, ca_count: ca_certs.len(), ..report })
 }
 
 impl<'a> Issuer<'a> {
@@ -157,6 +172,7 @@ impl<'a> Issuer<'a> {
     fn open(plan: &'a CertificatePlan) -> Result<Self, IssueError> {
         let dir = Directory::open(&plan.dir)?;
         let ca_certs = dir.certificates(CA)?;
+        let revoked = revoke::read_crl(&dir)?;
         let mut clients = plan.clients.clone();
         clients.insert(ADMIN.to_owned());
         let mut issuer = Self {
@@ -167,6 +183,7 @@ impl<'a> Issuer<'a> {
             clients,
             issued: Vec::new(),
             own: Vec::new(),
+            revoked,
             report: IssueReport::default(),
         };
         let key_file_certs = issuer.dir.certificates(CA_KEY).unwrap_or_default();
@@ -326,8 +343,8 @@ impl<'a> Issuer<'a> {
         Ok(())
     }
 
-    /// Whether a certificate has these names, was issued by the newest CA, is not due for renewal,
-    /// and matches its key.
+    /// Whether a certificate has these names, was issued by the newest CA, is not due for renewal
+    /// or revoked, and matches its key.
     fn is_up_to_date(
         &self,
         file: &str,
@@ -347,6 +364,7 @@ impl<'a> Issuer<'a> {
         // A node works without host names, so an externally issued certificate may omit them.
         let may_lack_names = node.is_some() && !self.own.contains(certificate);
         Ok(path.is_some_and(|path| self.now + RENEWAL_WINDOW < path.chain)
+            && !self.revoked.contains(&certificate.serial)
             && (may_lack_names || certificate.names.is_superset(names))
             && self.validation_error(*node, chain, key).is_none())
     }
@@ -366,7 +384,7 @@ impl<'a> Issuer<'a> {
             };
         };
         let paths = [format!("{id}.crt"), format!("{id}.key"), CA.to_owned()].map(PathBuf::from);
-        let files = NodeFiles { paths, contents: [chain, key, roots] };
+        let files = NodeFiles { paths, contents: [chain, key, roots], crl: None };
         files.check(&self.plan.cluster, id).err().map(|error| error.to_string())
     }
 

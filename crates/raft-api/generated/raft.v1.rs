@@ -2048,6 +2048,10 @@ pub struct CertificateUsage {
     /// The time since the latest connection was opened.
     #[prost(uint64, tag = "5")]
     pub connected_ms_ago: u64,
+    /// The earliest Unix time at which a certificate in use expires: that of an open connection,
+    /// or of the latest one if it was opened within a day. 0 if there is none.
+    #[prost(int64, tag = "6")]
+    pub expires_at: i64,
 }
 /// The connections with the same name and IP address. The counters start with the node's process.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]

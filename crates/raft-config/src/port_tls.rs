@@ -27,6 +27,8 @@ pub struct PortTls {
     /// The CA bundle. Without it, client certificates are not required, and a node accepts any
     /// peer's certificate.
     pub ca: Option<PathBuf>,
+    /// The certificate revocation lists.
+    pub crl: Option<PathBuf>,
     /// If non-empty, the remote certificate must have one of these common names.
     pub allowed_names: Vec<String>,
     /// If non-empty, the remote certificate must be valid for one of these hosts.
@@ -92,6 +94,7 @@ pub(super) fn check(
     // Reject a key without a value: treating it as absent would disable a check.
     for (key, has_value) in [
         ("ca", raw.ca.is_some()),
+        ("crl", raw.crl.is_some()),
         ("allowed_names", raw.allowed_names.as_ref().is_some_and(|names| is_non_empty(names))),
         ("allowed_hosts", raw.allowed_hosts.as_ref().is_some_and(|hosts| is_non_empty(hosts))),
         ("cipher_suites", raw.cipher_suites.as_ref().is_some_and(|suites| is_non_empty(suites))),
@@ -112,6 +115,7 @@ pub(super) fn check(
         ("ca", needs_ca && !has_ca, "is missing: a node cannot verify its peers without it"),
         ("verify", raw.verify == Some(false) && has_ca, "is false, so `ca` would have no effect"),
         ("verify", raw.verify.is_some() && !is_for_peers, "is only for peers"),
+        ("crl", raw.crl.is_some() && !has_ca, "needs `ca`"),
         ("allowed_names", raw.allowed_names.is_some() && !has_ca, "needs `ca`"),
         ("allowed_hosts", raw.allowed_hosts.is_some() && !has_ca, "needs `ca`"),
         ("client_cert", has_client_cert && !is_for_peers, "is only for peers"),
@@ -148,6 +152,7 @@ pub(super) fn check(
         server,
         client,
         ca: raw.ca.map(|ca| path("ca", ca)).transpose()?,
+        crl: raw.crl.map(|crl| path("crl", crl)).transpose()?,
         allowed_names: raw.allowed_names.unwrap_or_default(),
         allowed_hosts: raw.allowed_hosts.unwrap_or_default(),
         checks_host: raw.check_host.unwrap_or(settings::TLS_CHECK_HOST),

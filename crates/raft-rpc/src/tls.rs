@@ -15,10 +15,12 @@ use std::io;
 use std::sync::Arc;
 use std::time::Duration;
 
-use rustls::client::Resumption;
+use rustls::client::{Resumption, WebPkiServerVerifier};
 use rustls::crypto::{CryptoProvider, ring};
-use rustls::pki_types::{CertificateDer, PrivateKeyDer, ServerName, UnixTime};
-use rustls::server::{NoServerSessionStorage, WebPkiClientVerifier};
+use rustls::pki_types::{
+    CertificateDer, CertificateRevocationListDer, PrivateKeyDer, ServerName, UnixTime,
+};
+use rustls::server::{NoServerSessionStorage, VerifierBuilderError, WebPkiClientVerifier};
 use rustls::sign::CertifiedKey;
 use rustls::{
     CertificateError, ClientConfig, ClientConnection, Connection, RootCertStore, ServerConfig,
@@ -77,6 +79,18 @@ pub enum CredentialsError {
     /// The CA certificates are missing or invalid.
     #[error("invalid CA certificates: {0}")]
     Authorities(String),
+    /// The certificate revocation lists are invalid.
+    #[error("invalid CRL: {0}")]
+    Crl(String),
+}
+
+impl From<VerifierBuilderError> for CredentialsError {
+    fn from(error: VerifierBuilderError) -> Self {
+        match error {
+            VerifierBuilderError::InvalidCrl(error) => Self::Crl(messages::describe_crl(&error)),
+            other => Self::Authorities(other.to_string()),
+        }
+    }
 }
 
 impl Credentials {
@@ -95,20 +109,39 @@ impl Credentials {
         roots: Option<&[u8]>,
         protocols: &Protocols,
     ) -> Result<Self, CredentialsError> {
+        Self::with_crls(chain, key, roots, &[], protocols)
+    }
+
+    /// Like [`Credentials::with_protocols`], but rejects the certificates that these lists revoke.
+    /// A CA needs no list, and a list stays in force after its `nextUpdate`.
+    pub fn with_crls(
+        chain: &[u8],
+        key: &[u8],
+        roots: Option<&[u8]>,
+        crls: &[CertificateRevocationListDer<'static>],
+        protocols: &Protocols,
+    ) -> Result<Self, CredentialsError> {
         let ParsedCredentials { chain, key, roots } = ParsedCredentials::read(chain, key, roots)?;
         let (leaf, intermediates) = chain.split_first().expect("a chain is not empty");
         let names = dns_names(leaf).map_err(CredentialsError::Certificate)?;
         let expires_at = certificate_expiry(leaf);
         let trusted = root_store(&roots)?;
         let provider = Arc::clone(&protocols.provider);
-        let client = client_config(&trusted, Some((&chain, &key)), protocols)?;
+        let mut client = client_config(&trusted, Some((&chain, &key)), protocols)?;
+        if !crls.is_empty() {
+            let trusted = Arc::clone(&trusted);
+            let builder =
+                WebPkiServerVerifier::builder_with_provider(trusted, Arc::clone(&provider));
+            let verifier = builder.with_crls(crls.to_vec()).allow_unknown_revocation_status();
+            Arc::make_mut(&mut client).dangerous().set_certificate_verifier(verifier.build()?);
+        }
 
         let verifier = if roots.is_empty() {
             WebPkiClientVerifier::no_client_auth()
         } else {
             let builder =
                 WebPkiClientVerifier::builder_with_provider(trusted, Arc::clone(&provider));
-            builder.build().map_err(|error| CredentialsError::Authorities(error.to_string()))?
+            builder.with_crls(crls.to_vec()).allow_unknown_revocation_status().build()?
         };
         let checked = verifier
             .offer_client_auth()

@@ -4,6 +4,8 @@
 pub mod health;
 pub mod survey;
 
+#[cfg(feature = "tls")]
+pub use raft_rpc::tls::few_days_until;
 #[cfg(feature = "typed")]
 pub use raft_typed::message::encode as encode_message;
 

@@ -164,8 +164,8 @@ impl ServiceContext {
         self.node.security.access_of(remote, &self.node.address_book, has_keys)
     }
 
-    /// Waits until the remote end's permissions differ from `access`, or its certificate must be
-    /// verified against a new CA bundle.
+    /// Waits until the remote end's permissions differ from `access`, or its certificate is no
+    /// longer trusted.
     pub(crate) async fn access_changed(&self, remote: &Remote, access: &Access) {
         let mut files = pin!(self.node.security.changes());
         let mut members = self.node.address_book.watch();

@@ -12,6 +12,7 @@ use std::path::{Path, PathBuf};
 use raft_rpc::tls::pem::Blocks;
 use rustix::fs::{XattrFlags, fsetxattr, getxattr};
 
+use super::crl::Revocations;
 use super::key::Key;
 use super::stored::StoredCertificate;
 use super::{CA_KEY, IssueError};
@@ -80,6 +81,10 @@ impl Directory {
         }
     }
 
+    pub(super) fn has_changes(&self) -> bool {
+        !self.staged.is_empty()
+    }
+
     pub(super) fn stage(&mut self, name: &str, content: String) {
         self.staged.retain(|(staged, _)| staged != name);
         self.staged.push((name.to_owned(), content));
@@ -90,7 +95,10 @@ impl Directory {
     pub(super) fn commit(self, own: &[StoredCertificate]) -> Result<Vec<PathBuf>, IssueError> {
         let paths: Vec<PathBuf> = self.staged.iter().map(|(name, _)| self.path(name)).collect();
         for path in &paths {
-            if read(path)?.is_some_and(|content| !has_only_keys_of(&content, own)) {
+            let is_replaceable = |content: &[u8]| {
+                has_only_keys_of(content, own) || Revocations::read(content).is_ok()
+            };
+            if read(path)?.is_some_and(|content| !is_replaceable(&content)) {
                 return Err(IssueError::ForeignKey { path: path.clone() });
             }
         }

@@ -34,6 +34,10 @@ pub(crate) enum IssueError {
     /// `unlisted` is the owner of the file, if it is a node that is not in the cluster file.
     #[error("the old CA is still trusted, because it issued {}", path.display())]
     InUse { path: PathBuf, unlisted: Option<NodeId> },
+    #[error("{} has no valid certificate for `{name}`", dir.display())]
+    NothingToRevoke { dir: PathBuf, name: String },
+    #[error("`{name}` has a certificate from an old CA, whose key is required to revoke it")]
+    RevokedByOldCa { name: String },
     #[error("could not create a certificate: {0}")]
     Library(#[from] rcgen::Error),
 }
@@ -71,6 +75,13 @@ impl IssueError {
                 ));
             }
             Self::InUse { .. } => "first run `raft-server certs`, and copy the new files",
+            Self::NothingToRevoke { .. } => {
+                "name a client, or a node such as n1. If its file was moved away, put it back"
+            }
+            Self::RevokedByOldCa { .. } => {
+                "finish the CA rotation, which invalidates all those certificates: run \
+                 `raft-server certs`, and then `raft-server certs --remove-old-authority`"
+            }
             Self::File { error, .. } if error.kind() == io::ErrorKind::PermissionDenied => {
                 "run this command as the owner of the files, or as root"
             }

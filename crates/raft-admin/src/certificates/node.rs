@@ -8,18 +8,22 @@ use raft_api::certificate_names::{of_any_node, of_node};
 use raft_config::TlsMode;
 use raft_console::owners::name_owner;
 use raft_core::NodeId;
+use raft_rpc::tls::hosts::Protocols;
 use raft_rpc::tls::{Credentials, CredentialsError, few_days_until, lacks_name};
 use time::OffsetDateTime;
 
-use super::CA;
 use super::bundle::{CaBundle, CaId};
+use super::crl::Revocations;
 use super::stored::StoredCertificate;
+use super::{CA, CRL};
 
-/// A node's certificate, key and CA bundle.
+/// A node's certificate, key, CA bundle and revocation lists.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct NodeFiles {
     pub(super) paths: [PathBuf; 3],
     pub(super) contents: [Vec<u8>; 3],
+    /// The path and the contents of the file with the revocation lists.
+    pub(super) crl: Option<(PathBuf, Vec<u8>)>,
 }
 
 /// Certificates that peers and clients accept.
@@ -32,6 +36,7 @@ pub struct NodeCertificates {
     /// The expiry of the chain's CA, after which some third-party gRPC clients cannot connect.
     pub ca: Expiry,
     pub trusted: CaBundle,
+    pub revoked: Revocations,
     /// The trusted CA that issued the node's certificate.
     pub issuer: Option<CaId>,
 }
@@ -91,7 +96,15 @@ impl NodeFiles {
         let key = chain.with_extension("key");
         let roots = dir.join(CA);
         let contents = [Self::content(&chain)?, Self::content(&key)?, Self::content(&roots)?];
-        Ok(Self { paths: [chain, key, roots], contents })
+        let crl = dir.join(CRL);
+        // A dangling link or an unreadable file is an error.
+        let crl =
+            if crl.is_symlink() || crl.exists() { Some(Self::with_content(crl)?) } else { None };
+        Ok(Self { paths: [chain, key, roots], contents, crl })
+    }
+
+    pub(super) fn with_content(path: PathBuf) -> Result<(PathBuf, Vec<u8>), CertificatesError> {
+        Self::content(&path).map(|content| (path, content))
     }
 
     pub(super) fn content(path: &Path) -> Result<Vec<u8>, CertificatesError> {
@@ -115,12 +128,15 @@ impl NodeFiles {
         roots
     }
 
+    /// The contents of the file with the revocation lists. Empty if there is none.
+    pub fn crls(&self) -> &[u8] {
+        self.crl.as_ref().map_or(&[], |(_, content)| content)
+    }
+
     /// Validates the certificate in every role: as a client of its peers, and as a server for peers
     /// and clients. Assumes that they trust the same CAs.
     pub fn check(self, cluster: &str, id: NodeId) -> Result<NodeCertificates, CertificatesError> {
-        let [chain, key, roots] = &self.contents;
-        let credentials = Credentials::from_pem(chain, key, roots);
-        let credentials = credentials.map_err(|error| self.invalid(error))?;
+        let (credentials, revoked) = self.load(true, &Protocols::newest())?;
         // Peers compare the names exactly, so a wildcard is not enough.
         let own_name = of_node(cluster, id.0);
         let names = credentials.names();
@@ -130,13 +146,29 @@ impl NodeFiles {
             }
         }
         credentials.try_handshake(&own_name).map_err(|reason| self.rejected(reason))?;
-        self.with_expiry(credentials)
+        self.with_expiry(credentials, revoked)
+    }
+
+    /// Parses the files. `has_roots` is false if the port verifies no certificates.
+    pub(super) fn load(
+        &self,
+        has_roots: bool,
+        protocols: &Protocols,
+    ) -> Result<(Credentials, Revocations), CertificatesError> {
+        let [chain, key, roots] = &self.contents;
+        let revoked = self.crl.as_ref().map(|(_, content)| Revocations::read(content)).transpose();
+        let revoked = revoked.map_err(|reason| self.invalid(CredentialsError::Crl(reason)))?;
+        let revoked = revoked.unwrap_or_default();
+        let roots = has_roots.then_some(&**roots);
+        let credentials = Credentials::with_crls(chain, key, roots, &revoked.lists(), protocols);
+        Ok((credentials.map_err(|error| self.invalid(error))?, revoked))
     }
 
     pub(super) fn invalid(&self, error: CredentialsError) -> CertificatesError {
         let [chain, key, roots] = &self.paths;
         let path = match error {
             CredentialsError::Authorities(_) => roots,
+            CredentialsError::Crl(_) => self.crl.as_ref().map_or(roots, |(path, _)| path),
             CredentialsError::Key(_) | CredentialsError::Mismatch => key,
             CredentialsError::Certificate(_) => chain,
         };
@@ -152,12 +184,15 @@ impl NodeFiles {
     pub(super) fn with_expiry(
         self,
         credentials: Credentials,
+        revoked: Revocations,
     ) -> Result<NodeCertificates, CertificatesError> {
         let [chain, _, roots] = &self.contents;
         let [chain_path, _, roots_path] = &self.paths;
         let chain = StoredCertificate::all(chain).map_err(|reason| self.rejected(reason))?;
         let roots = StoredCertificate::all(roots);
         let roots = roots.map_err(|reason| self.invalid(CredentialsError::Authorities(reason)))?;
+        let signed = revoked.check_signatures(&roots);
+        signed.map_err(|reason| self.invalid(CredentialsError::Crl(reason)))?;
         let (own, intermediates) = chain.split_first().expect("credentials have a certificate");
         // Our TLS library does not check this, but those of third-party gRPC clients do.
         if !own.may_sign {
@@ -172,7 +207,7 @@ impl NodeFiles {
         let own = expiry(path.map(|path| path.chain), chain_path);
         let trusted = CaBundle::new(roots);
         let issuer = trusted.find_issuer(&chain);
-        Ok(NodeCertificates { files: self, credentials, own, ca, trusted, issuer })
+        Ok(NodeCertificates { files: self, credentials, own, ca, trusted, revoked, issuer })
     }
 }
 

@@ -6,9 +6,9 @@ use std::os::unix::fs::DirBuilderExt as _;
 use std::path::{Path, PathBuf};
 
 use raft_config::PortTls;
+use raft_rpc::tls::CredentialsError;
 use raft_rpc::tls::hosts::Protocols;
 use raft_rpc::tls::pem::Blocks;
-use raft_rpc::tls::{Credentials, CredentialsError};
 use time::OffsetDateTime;
 
 use super::node::{CertificatesError, NodeCertificates, NodeFiles};
@@ -31,12 +31,13 @@ pub(crate) fn write_self_signed(path: &Path, hosts: Vec<String>) -> io::Result<(
 }
 
 impl NodeFiles {
-    /// Reads a certificate, its key and the port's CA bundle.
+    /// Reads a certificate, its key and the port's CA bundle and revocation lists.
     pub fn read_pair(pair: &[PathBuf; 2], port: &PortTls) -> Result<Self, CertificatesError> {
         let [chain, key] = pair.clone();
         let roots = port.ca.as_deref().map(Self::content).transpose()?;
         let contents = [Self::content(&chain)?, Self::content(&key)?, roots.unwrap_or_default()];
-        Ok(Self { paths: [chain, key, port.ca.clone().unwrap_or_default()], contents })
+        let crl = port.crl.clone().map(Self::with_content).transpose()?;
+        Ok(Self { paths: [chain, key, port.ca.clone().unwrap_or_default()], contents, crl })
     }
 
     /// Validates the certificate in isolation, because clients may trust different CAs than the
@@ -44,13 +45,10 @@ impl NodeFiles {
     pub fn check_pair(self, port: &PortTls) -> Result<NodeCertificates, CertificatesError> {
         let protocols = Protocols::new(port.has_tls_1_2, port.has_tls_1_3, &port.cipher_suites);
         let protocols = protocols.map_err(CertificatesError::Protocols)?;
-        let [chain, key, roots] = &self.contents;
-        let roots = port.ca.is_some().then_some(&**roots);
-        let credentials = Credentials::with_protocols(chain, key, roots, &protocols);
-        let credentials = credentials.map_err(|error| self.invalid(error))?;
+        let (credentials, revoked) = self.load(port.ca.is_some(), &protocols)?;
         let credentials =
-            if roots.is_some() { credentials } else { credentials.trusting_any_server() };
-        let checked = self.with_expiry(credentials)?;
+            if port.ca.is_some() { credentials } else { credentials.trusting_any_server() };
+        let checked = self.with_expiry(credentials, revoked)?;
         if checked.own.at < OffsetDateTime::now_utc() {
             return Err(checked.files.rejected("it has expired".to_owned()));
         }

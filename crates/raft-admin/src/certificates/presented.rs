@@ -10,6 +10,7 @@ use x509_parser::extensions::GeneralName;
 use x509_parser::prelude::FromDer as _;
 
 use super::bundle::CaId;
+use super::crl::Serial;
 
 /// The RFC 5280 length limit for a common name.
 const COMMON_NAME_BYTES_MAX: usize = 64;
@@ -25,6 +26,10 @@ pub struct PresentedCertificate {
     pub common_name: Option<String>,
     /// The trusted CA that issued it. Only set for a connection to the client port.
     pub issuer: Option<CaId>,
+    /// The Unix time at which it expires.
+    pub expires_at: Option<i64>,
+    /// Identifies it, and the intermediates that came with it, in a CRL.
+    pub(super) serials: Vec<Serial>,
 }
 
 impl PresentedCertificate {
@@ -40,12 +45,17 @@ impl PresentedCertificate {
         let alternatives = parsed.as_ref().and_then(|x509| x509.subject_alternative_name().ok()?);
         let alternatives = alternatives.iter().flat_map(|extension| &extension.value.general_names);
         let ips = alternatives.filter_map(ip).collect();
-        Self { der: der.to_vec(), names, ips, common_name, issuer: None }
+        let expires_at = parsed.as_ref().map(|x509| x509.validity().not_after.timestamp());
+        let serials = parsed.iter().map(Serial::of).collect();
+        Self { der: der.to_vec(), names, ips, common_name, issuer: None, expires_at, serials }
     }
 
     /// The remote certificate, if one was presented.
     pub fn from_stream<T>(stream: &TlsStream<T>) -> Option<Self> {
-        stream.remote_certificate().map(|der| Self::new(der, stream.remote_names()))
+        let mut presented = Self::new(stream.remote_certificate()?, stream.remote_names());
+        let intermediates = stream.remote_chain().skip(1).flat_map(X509Certificate::from_der);
+        presented.serials.extend(intermediates.map(|(_, x509)| Serial::of(&x509)));
+        Some(presented)
     }
 
     /// The DNS names and the IP addresses.

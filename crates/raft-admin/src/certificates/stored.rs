@@ -10,12 +10,14 @@ use x509_parser::error::X509Error;
 use x509_parser::extensions::GeneralName;
 use x509_parser::prelude::FromDer as _;
 
+use super::crl::Serial;
+
 /// A certificate from a file.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct StoredCertificate {
     pub(super) der: Vec<u8>,
-    subject: Vec<u8>,
-    issuer: Vec<u8>,
+    pub(super) subject: Vec<u8>,
+    pub(super) serial: Serial,
     /// The common name in the subject.
     pub(super) common_name: String,
     pub(super) public_key: Vec<u8>,
@@ -55,7 +57,7 @@ impl StoredCertificate {
         Some(Self {
             der: der.to_vec(),
             subject: parsed.subject().as_raw().to_vec(),
-            issuer: parsed.issuer().as_raw().to_vec(),
+            serial: Serial::of(&parsed),
             common_name: common_name.unwrap_or_default().to_owned(),
             public_key: parsed.public_key().raw.to_vec(),
             names: names.filter_map(name).collect(),
@@ -66,9 +68,7 @@ impl StoredCertificate {
 
     /// The certificate in PEM format.
     pub(super) fn pem(&self) -> String {
-        let config = pem::EncodeConfig::new();
-        let part = pem::Pem::new("CERTIFICATE", &*self.der);
-        pem::encode_config(&part, config.set_line_ending(pem::LineEnding::LF))
+        pem_block("CERTIFICATE", &self.der)
     }
 
     /// Whether this CA signed the certificate. Names alone are not unique.
@@ -78,7 +78,7 @@ impl StoredCertificate {
             let (_, signed) = X509Certificate::from_der(&certificate.der)?;
             signed.verify_signature(Some(issuer.public_key()))
         };
-        self.subject == certificate.issuer && verify().is_ok()
+        self.subject == certificate.serial.issuer && verify().is_ok()
     }
 
     /// Finds the path from this certificate to a CA whose chain expires last. `intermediates` that
@@ -94,6 +94,11 @@ impl StoredCertificate {
         });
         direct.chain(indirect).max()
     }
+}
+
+pub(super) fn pem_block(label: &str, der: &[u8]) -> String {
+    let config = pem::EncodeConfig::new().set_line_ending(pem::LineEnding::LF);
+    pem::encode_config(&pem::Pem::new(label, der), config)
 }
 
 fn name(name: &GeneralName<'_>) -> Option<String> {

@@ -1,6 +1,7 @@
 //! Tests certificate issuance, renewal and rotation.
 
 mod foreign;
+mod revocation;
 
 use std::assert_matches;
 use std::collections::BTreeMap;
@@ -19,6 +20,7 @@ fn wanted(dir: &Path) -> CertificatePlan {
         cluster: "demo".to_owned(),
         nodes: nodes.collect(),
         clients,
+        revoke: BTreeSet::new(),
     }
 }
 

@@ -9,7 +9,7 @@ use std::process::ExitCode;
 
 use raft_api::certificate_names::{ADMIN, is_usable_client, is_usable_cluster};
 use raft_config::{ClusterSpec, NodeConfig, TlsFiles, TlsMode};
-
+use raft_console::numbers::counted;
 use raft_core::NodeId;
 
 use super::{Failure, emit};
@@ -24,6 +24,9 @@ Examples:
 
   Create certificates for two more clients:
     raft-server certs web backup
+
+  Replace a certificate whose key has leaked:
+    raft-server certs --revoke web
 
   Rotate the CA without downtime. Copy the files after each step.
   `usage` shows who still uses the old CA:
@@ -61,6 +64,11 @@ pub(super) struct Certs {
     /// Also issue a certificate for node N, which is not in the cluster file. Can be repeated
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u64).range(1..))]
     node: Vec<u64>,
+
+    /// Revoke all certificates of a client, or of a node such as n1, and issue a new one. Nodes
+    /// that have the new `ca.crl` disconnect and refuse the old ones. Can be repeated
+    #[arg(long, value_name = "NAME", conflicts_with_all = ["new_authority", "remove_old_authority"])]
+    revoke: Vec<String>,
 
     /// Add a new trusted CA. The next run of this command reissues the certificates with it
     #[arg(long, conflicts_with_all = ["clients", "remove_old_authority"])]
@@ -126,6 +134,7 @@ impl Certs {
             cluster,
             nodes: nodes.into_iter().collect(),
             clients: self.clients.iter().map(|client| client.to_ascii_lowercase()).collect(),
+            revoke: self.revoke.iter().map(|name| name.to_ascii_lowercase()).collect(),
         };
         let change = match (self.new_authority, self.remove_old_authority) {
             (true, _) => Change::AddCa,
@@ -177,6 +186,10 @@ fn describe(plan: &CertificatePlan, report: &IssueReport, change: Change) -> Str
     let name = |path: &PathBuf| path.file_name().unwrap_or_default().to_string_lossy().into_owned();
     let names: Vec<String> = report.written.iter().map(name).collect();
     line(format!("wrote to {dir}: {}", names.join(" ")));
+    if report.revoked > 0 {
+        let count = counted(report.revoked, "certificate");
+        line(format!("Revoked {count}. This takes effect on each node once it has ca.crl."));
+    }
     if plan.nodes.len() > 1
         && report.written.iter().any(|path| path.extension() == Some("crt".as_ref()))
     {

@@ -25,21 +25,24 @@ struct PortFlags {
     auth: &'static str,
     /// The switch for a self-signed certificate. Ignored if `cert` or `key` is set.
     auto_tls: &'static str,
-    crl: &'static str,
 }
 
 const CLIENTS: PortFlags = PortFlags {
     section: "clients",
     listen: &LISTEN_CLIENTS,
     advertised: &["advertise-client-urls"],
-    files: &[("cert", "cert-file"), ("key", "key-file"), ("ca", "trusted-ca-file")],
+    files: &[
+        ("cert", "cert-file"),
+        ("key", "key-file"),
+        ("ca", "trusted-ca-file"),
+        ("crl", "client-crl-file"),
+    ],
     lists: [
         ("allowed_names", "client-cert-allowed-cn"),
         ("allowed_hosts", "client-cert-allowed-hostname"),
     ],
     auth: "client-cert-auth",
     auto_tls: "auto-tls",
-    crl: "client-crl-file",
 };
 
 const PEERS: PortFlags = PortFlags {
@@ -50,6 +53,7 @@ const PEERS: PortFlags = PortFlags {
         ("cert", "peer-cert-file"),
         ("key", "peer-key-file"),
         ("ca", "peer-trusted-ca-file"),
+        ("crl", "peer-crl-file"),
         ("client_cert", "peer-client-cert-file"),
         ("client_key", "peer-client-key-file"),
     ],
@@ -59,7 +63,6 @@ const PEERS: PortFlags = PortFlags {
     ],
     auth: "peer-client-cert-auth",
     auto_tls: "peer-auto-tls",
-    crl: "peer-crl-file",
 };
 
 const SKIP_SAN_VERIFICATION: &str = "peer-skip-client-san-verification";
@@ -91,7 +94,7 @@ impl PortFlags {
     /// The flags that are ignored when the port uses a self-signed certificate.
     fn certificate_flags(&self) -> impl Iterator<Item = &'static str> {
         let flags = self.files.iter().chain(&self.lists).map(|(_, flag)| *flag);
-        flags.chain([self.auth, self.crl])
+        flags.chain([self.auth])
     }
 }
 
@@ -244,12 +247,10 @@ impl Flags {
         if port.is_for_peers() {
             require(&https, ca)?;
         }
-        if self.value(port.crl).is_some() {
-            return Err(Failure::usage(format!("--{} is not supported", port.crl))
-                .hint("this server does not read CRLs: list the allowed names, or rotate the CA"));
-        }
-        if self.value(port.auth).is_some() {
-            require(&format!("--{}", port.auth), ca)?;
+        for flag in [port.auth, port.file_flag("crl")] {
+            if self.value(flag).is_some() {
+                require(&format!("--{flag}"), ca)?;
+            }
         }
         if port.is_for_peers() {
             let cert = port.file_flag("client_cert");

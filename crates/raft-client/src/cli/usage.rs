@@ -1,6 +1,7 @@
 //! The `usage` command.
 
 mod clients;
+mod expiring;
 mod old_ca;
 
 use std::ffi::OsString;
@@ -26,6 +27,9 @@ Listing the clients needs full access. A client is a name and an IP address, acr
 one open connection has sent most of the requests. REQ/S and BYTES/S cover half a second, in both directions. REQUESTS, \
 BYTES IN (to the nodes), BYTES OUT and LEASES (requests to grant one) are totals since each node started. WATCHES is the \
 number of open watchers.
+
+The command also lists the clients whose certificate expires within 30 days, if they are connected or have connected \
+within a day.
 
 While the nodes trust several CAs, the first in `ca.crt` is the current one. The command then lists all nodes and clients \
 whose certificate is from another. A client without a connection stays listed until its address connects with a new \

@@ -63,6 +63,8 @@ pub(crate) struct PortSettings {
     /// The path to the trusted CA bundle. If set, the remote end must present a certificate (mTLS).
     /// Required for peers.
     pub(crate) ca: Option<String>,
+    /// The path to the certificate revocation lists (CRLs), in PEM or DER format.
+    pub(crate) crl: Option<String>,
     /// Peers only: the certificate for outbound connections. Default: `cert`.
     pub(crate) client_cert: Option<String>,
     /// The private key for `client_cert`.

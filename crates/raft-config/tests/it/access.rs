@@ -127,6 +127,7 @@ fn setting_of_a_port_takes_effect_or_is_an_error() {
         ("{clients: {FILES, ca: ''}}", "`ca` is an empty path"),
         ("{clients: {FILES, ca: c, allowed_names: []}}", "`allowed_names` has no value"),
         ("{clients: {FILES, ca: c, allowed_names: ['']}}", "`allowed_names` has no value"),
+        ("{clients: {FILES, crl: r}}", "`crl` needs `ca`"),
         ("{clients: {FILES, allowed_hosts: [a]}}", "`allowed_hosts` needs `ca`"),
         ("{clients: {FILES, check_host: true}}", "`check_host` is only for peers"),
         ("{peers: {FILES, ca: c, plain: ['a:1']}}", "`plain` is only for clients"),

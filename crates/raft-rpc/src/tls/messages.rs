@@ -2,7 +2,8 @@
 
 use rustls::pki_types::ServerName;
 use rustls::{
-    AlertDescription, CertificateError, Error, ExtendedKeyPurpose, InvalidMessage, PeerIncompatible,
+    AlertDescription, CertRevocationListError, CertificateError, Error, ExtendedKeyPurpose,
+    InvalidMessage, PeerIncompatible,
 };
 
 use super::TlsError;
@@ -10,6 +11,7 @@ use super::TlsError;
 pub(super) const KEY_TYPES: &str = "P-256, P-384, Ed25519, or RSA with 2048 to 4096 bits";
 
 const EXPIRED: &str = "it or an intermediate certificate has expired, or the clocks are skewed";
+const REVOKED: &str = "it has been revoked";
 const CORRUPT: &str = "it is corrupt or not valid X.509";
 const GROUPS: &str = "X25519 or P-256 key exchange";
 
@@ -21,6 +23,10 @@ pub(super) fn handshake_error(error: &Error) -> TlsError {
         Error::AlertReceived(alert) => return alert_error(*alert),
         Error::InvalidCertificate(reason) => {
             return TlsError::Untrusted(describe_certificate_error(reason));
+        }
+        Error::InvalidCertRevocationList(error) => {
+            let reason = describe_crl(error);
+            return TlsError::Untrusted(format!("the CRL of its CA cannot be used: {reason}"));
         }
         Error::NoCertificatesPresented => {
             return TlsError::Untrusted("none was presented".to_owned());
@@ -62,7 +68,7 @@ fn alert_error(alert: AlertDescription) -> TlsError {
             "it has expired or is not valid yet, or the clocks are skewed"
         }
         AlertDescription::CertificateRequired => "none was presented",
-        AlertDescription::CertificateRevoked => "it has been revoked",
+        AlertDescription::CertificateRevoked => REVOKED,
         AlertDescription::UnsupportedCertificate => "its extendedKeyUsage does not allow this use",
         AlertDescription::DecryptError => {
             "its signature does not match its CA, or the algorithm is not supported"
@@ -87,6 +93,19 @@ fn alert_error(alert: AlertDescription) -> TlsError {
 }
 
 /// Why a certificate was rejected. "It" refers to the certificate.
+pub(super) fn describe_crl(error: &CertRevocationListError) -> String {
+    match error {
+        CertRevocationListError::BadSignature => "its signature does not match its CA",
+        CertRevocationListError::IssuerInvalidForCrl => "the keyUsage of its CA lacks cRLSign",
+        CertRevocationListError::UnsupportedDeltaCrl
+        | CertRevocationListError::UnsupportedIndirectCrl => {
+            "delta CRLs and indirect CRLs are not supported"
+        }
+        _ => "it is corrupt, or is not a version 2 CRL with a CRL number and a nextUpdate time",
+    }
+    .to_owned()
+}
+
 fn describe_certificate_error(reason: &CertificateError) -> String {
     match reason {
         CertificateError::UnknownIssuer => {
@@ -97,6 +116,7 @@ fn describe_certificate_error(reason: &CertificateError) -> String {
              key has fewer than 2048 bits"
                 .into()
         }
+        CertificateError::Revoked => REVOKED.into(),
         CertificateError::Expired | CertificateError::ExpiredContext { .. } => EXPIRED.into(),
         CertificateError::NotValidYet | CertificateError::NotValidYetContext { .. } => {
             "it is not valid yet, or the clocks are skewed".into()

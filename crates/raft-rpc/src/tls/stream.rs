@@ -6,7 +6,7 @@ use std::task::{Context, Poll};
 
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 
-use super::{certificate_expiry, dns_names};
+use super::dns_names;
 use crate::read_ahead::ReadAhead;
 
 /// A TLS connection. It does not support vectored writes, because h2 only coalesces small frames
@@ -39,11 +39,6 @@ impl<T> TlsStream<T> {
     /// The protocol negotiated by ALPN, such as `h2`. `None` if the client offered none.
     pub fn alpn(&self) -> Option<&[u8]> {
         self.tls_state().alpn_protocol()
-    }
-
-    /// The Unix time at which the peer's certificate expires.
-    pub fn remote_expires_at(&self) -> Option<i64> {
-        certificate_expiry(self.tls_state().peer_certificates()?.first()?)
     }
 
     /// The underlying stream.

@@ -316,7 +316,7 @@ impl Instruments {
         );
         text.gauge(
             "raft_rights_checksum",
-            "A checksum of the node's client permissions, or 0 without TLS.",
+            "A checksum of the node's client permissions and revocations, or 0 without TLS.",
             tls.map_or(0, |tls| u64::from(tls.rights_checksum())),
         );
         let expiry = tls.map(|tls| tls.certificates()).map(|certs| [certs.own.at, certs.ca.at]);
@@ -330,6 +330,11 @@ impl Instruments {
                 .into_iter()
                 .zip(expiry)
                 .map(|(owner, at)| (Labels::new("of", owner), at)),
+        );
+        text.gauge(
+            "raft_client_certificate_expiry_seconds",
+            "The Unix time at which the first certificate of a client expires, or 0 if none has one.",
+            self.context.node.clients.first_expiry().map_or(0, i64::unsigned_abs),
         );
     }
 }

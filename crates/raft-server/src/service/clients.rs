@@ -1,4 +1,4 @@
-//! Attributes requests, bytes, watches, leases and CAs to clients.
+//! Attributes requests, bytes, watches, leases and certificates to clients.
 //!
 //! A request only increments a counter of its connection. The counters are summed on demand.
 
@@ -6,23 +6,35 @@ use std::collections::BTreeMap;
 use std::net::IpAddr;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
-use std::time::Instant;
+use std::time::{Duration, Instant};
 
 use parking_lot::Mutex;
 use raft_api::pb::{CertificateUsage, ClientUsage};
 use raft_etcd::ConnectionInfo;
 
 use crate::security::certificates::bundle::CaId;
+use crate::security::presented::PresentedCertificate;
 use crate::transport::socket::Traffic;
 
 /// The number of clients whose closed connections are remembered.
 const PAST_CLIENTS_MAX: usize = 1024;
+
+/// How long a certificate counts as in use after its last connection. This covers a nightly job.
+const IN_USE_FOR: Duration = Duration::from_hours(25);
 
 /// A name and a host.
 type ClientKey = (Option<Arc<str>>, Option<IpAddr>);
 
 /// The name in a certificate, the host that presented it, and its CA.
 type CertificateKey = (ClientKey, CaId);
+
+/// What a node reports about a client's certificate.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct ClientCertificate {
+    ca: CaId,
+    /// A Unix time.
+    expires_at: i64,
+}
 
 /// The clients of a node.
 #[derive(Clone, Debug, Default)]
@@ -35,15 +47,15 @@ struct State {
     open: BTreeMap<u64, Connection>,
     /// The totals of each client's closed connections, and the event that last changed them.
     past: BTreeMap<ClientKey, (u64, ClientUsage)>,
-    /// When each certificate last opened a connection.
-    connected_at: BTreeMap<CertificateKey, Instant>,
+    /// When each certificate last opened a connection, and when it expires.
+    connected_at: BTreeMap<CertificateKey, (Instant, i64)>,
 }
 
 #[derive(Clone, Debug)]
 struct Connection {
     info: Arc<ConnectionInfo>,
     traffic: Arc<Traffic>,
-    certificate: Option<CertificateKey>,
+    certificate: Option<(CertificateKey, i64)>,
     opened_at: Instant,
 }
 
@@ -54,22 +66,28 @@ pub(crate) struct Registration {
     id: u64,
 }
 
+impl ClientCertificate {
+    pub(super) fn of(presented: &PresentedCertificate) -> Option<Self> {
+        Some(Self { ca: presented.issuer?, expires_at: presented.expires_at? })
+    }
+}
+
 impl Clients {
-    /// Adds a connection that has made no call yet. `ca` issued its certificate.
+    /// Adds a connection that has made no call yet.
     pub(super) fn register(
         &self,
         info: Arc<ConnectionInfo>,
         traffic: Arc<Traffic>,
-        ca: Option<CaId>,
+        certificate: Option<ClientCertificate>,
     ) -> Registration {
         let mut connection =
             Connection { info, traffic, certificate: None, opened_at: Instant::now() };
         // Until a call names a user, the connection has the name of its certificate.
-        connection.certificate = ca.map(|ca| (connection.key(), ca));
+        connection.certificate = certificate.map(|it| ((connection.key(), it.ca), it.expires_at));
         let mut state = self.0.lock();
-        if let Some(certificate) = &connection.certificate {
+        if let Some((key, expires_at)) = &connection.certificate {
             let connected_at = &mut state.connected_at;
-            connected_at.insert(certificate.clone(), connection.opened_at);
+            connected_at.insert(key.clone(), (connection.opened_at, *expires_at));
             if connected_at.len() > PAST_CLIENTS_MAX {
                 let oldest = connected_at.values().min().copied();
                 connected_at.retain(|_, at| Some(*at) != oldest);
@@ -84,27 +102,36 @@ impl Clients {
     /// The certificates of the open and the recent connections.
     pub(super) fn certificates(&self) -> Vec<CertificateUsage> {
         let state = self.0.lock();
-        let recent = state.connected_at.iter().map(|(key, at)| (key.clone(), (0, *at)));
-        let mut certificates: BTreeMap<CertificateKey, (u64, Instant)> = recent.collect();
-        for Connection { certificate, opened_at, .. } in state.open.values() {
-            let Some(key) = certificate.clone() else { continue };
-            let (connections, latest) = certificates.entry(key).or_insert((0, *opened_at));
-            *connections += 1;
-            *latest = (*latest).max(*opened_at);
-        }
-        drop(state);
-
-        let mut usage = Vec::new();
-        for (((name, host), ca), (connections, latest)) in certificates {
-            usage.push(CertificateUsage {
+        let recent = state.connected_at.iter().map(|(key, &(at, expiry))| (key, at, expiry, 0));
+        let open = state.open.values().filter_map(|connection| {
+            let (key, expires_at) = connection.certificate.as_ref()?;
+            Some((key, connection.opened_at, *expires_at, 1))
+        });
+        let mut certificates = BTreeMap::new();
+        for (key, opened_at, expires_at, connections) in recent.chain(open) {
+            let ((name, host), ca) = key;
+            let usage = certificates.entry(key).or_insert_with(|| CertificateUsage {
                 name: name.as_deref().unwrap_or_default().to_owned(),
                 address: host.map_or_default(|host| host.to_string()),
-                ca: ca.into(),
-                connections,
-                connected_ms_ago: latest.elapsed().as_millis().try_into().unwrap_or(u64::MAX),
+                ca: (*ca).into(),
+                connected_ms_ago: u64::MAX,
+                ..CertificateUsage::default()
             });
+            usage.connections += connections;
+            let age = opened_at.elapsed();
+            usage.connected_ms_ago =
+                usage.connected_ms_ago.min(age.as_millis().try_into().unwrap_or(u64::MAX));
+            let is_earlier = usage.expires_at == 0 || expires_at < usage.expires_at;
+            if is_earlier && (connections > 0 || age < IN_USE_FOR) {
+                usage.expires_at = expires_at;
+            }
         }
-        usage
+        certificates.into_values().collect()
+    }
+
+    /// The Unix time at which the first certificate in use expires.
+    pub(crate) fn first_expiry(&self) -> Option<i64> {
+        self.certificates().iter().map(|usage| usage.expires_at).filter(|at| *at != 0).min()
     }
 
     pub(super) fn usage(&self) -> Vec<ClientUsage> {
@@ -177,9 +204,33 @@ mod tests {
     use super::*;
 
     fn connect(clients: &Clients, name: &str, port: u16, requests: usize) -> Registration {
+        connect_until(clients, name, port, requests, i64::MAX)
+    }
+
+    fn connect_until(
+        clients: &Clients,
+        name: &str,
+        port: u16,
+        requests: usize,
+        expires_at: i64,
+    ) -> Registration {
         let info = ConnectionInfo::new(Some(([10, 0, 0, 1], port).into()), Some(name.into()));
         info.count_requests(requests);
-        clients.register(Arc::new(info), Arc::default(), Some(CaId::of_key(b"ca")))
+        let certificate = ClientCertificate { ca: CaId::of_key(b"ca"), expires_at };
+        clients.register(Arc::new(info), Arc::default(), Some(certificate))
+    }
+
+    #[test]
+    fn an_old_certificate_counts_until_it_is_replaced_and_disconnected() {
+        let clients = Clients::default();
+        assert_eq!(clients.first_expiry(), None);
+        drop(connect_until(&clients, "cron", 1, 0, 10));
+        let old = connect_until(&clients, "app", 1, 0, 20);
+        assert_eq!(clients.first_expiry(), Some(10));
+        let _renewed = ["cron", "app"].map(|name| connect_until(&clients, name, 1, 0, 30));
+        assert_eq!(clients.first_expiry(), Some(20));
+        drop(old);
+        assert_eq!(clients.first_expiry(), Some(30));
     }
 
     #[test]

@@ -3,7 +3,7 @@
 use std::io;
 use std::sync::Arc;
 
-use futures_util::{Stream, StreamExt as _};
+use futures_util::{Stream, StreamExt as _, stream};
 use parking_lot::Mutex;
 use raft_admin::services::{REFLECTION, add_etcd, add_reflection};
 use raft_api::pb;
@@ -20,6 +20,7 @@ use tonic::service::Routes;
 use tonic_health::pb::health_server::{self, HealthServer};
 
 use crate::service::calls::{Calls, ClientConnection};
+use crate::service::clients::ClientCertificate;
 use crate::service::dismissal::Dismissal;
 use crate::service::forwarding::Forwarder;
 use crate::service::health::GrpcHealthService;
@@ -101,27 +102,26 @@ pub(crate) async fn serve_clients(services: ClientServices, port: LimitedPort, p
         KeepAlive { interval: settings.keepalive_interval, patience: settings.keepalive_timeout };
     let options = move || client_options(memory.get(), message_max, command_max, keepalive);
     let incoming = accepted(port, PortRole::Clients, &context.node.security);
-    let generation = Generation::new(stop.clone());
-    let certificates = context.node.security.certificate_changes();
-    let renewals = generation.renewals(certificates);
+    // A reload concerns only some clients, so each connection decides whether it must close.
+    let renewals = stream::pending().boxed();
     let server =
-        Server { routes, requests, options: Arc::new(options), stop, renewals: renewals.boxed() };
+        Server { routes, requests, options: Arc::new(options), stop: stop.clone(), renewals };
     let connect = move |socket: &Socket| {
         let client = context.owner_of(socket.remote());
         let info = Arc::new(ConnectionInfo::new(socket.remote().address, owners::name(&client)));
         let traffic = Arc::clone(&socket.remote().traffic);
-        // A node reports the CA of its own certificate.
+        // A node reports on its own certificate.
         let certificate =
-            socket.remote().certificate.as_ref().filter(|_| client != owners::INTERNAL_OWNER);
-        let ca = certificate.and_then(|certificate| certificate.issuer);
+            socket.remote().certificate.as_deref().filter(|_| client != owners::INTERNAL_OWNER);
+        let certificate = certificate.and_then(ClientCertificate::of);
         let calls = Calls::new(ClientConnection {
             access: context.access_of(socket.remote()),
             client,
-            _registration: context.node.clients.register(Arc::clone(&info), traffic, ca),
+            _registration: context.node.clients.register(Arc::clone(&info), traffic, certificate),
             info,
             remote: socket.remote().clone(),
             context: context.clone(),
-            stop: generation.token().child_token(),
+            stop: stop.child_token(),
             forwarder: Arc::clone(&forwarder),
             etcd: etcd.clone(),
             pages: pages.clone(),
@@ -230,7 +230,7 @@ pub(crate) async fn serve_peers(
         keepalive: KEEPALIVE,
     };
     let incoming = accepted(port, PortRole::Peers, inbound.security());
-    let generation = Generation::new(CancellationToken::new());
+    let generation = Generation::default();
     let renewals = generation.renewals(inbound.security().certificate_changes());
     let requests = RequestBudget::for_uploads(unfinished_bytes_max);
     let server = Server { renewals: renewals.boxed(), ..Server::new(options, requests) };
@@ -248,21 +248,14 @@ pub(crate) async fn serve_peers(
     serve(server, incoming, connect).await;
 }
 
-/// Closes all streams when the certificates change. Unary calls
-/// complete on their own, but a stream can last forever.
-#[derive(Clone, Debug)]
+/// Closes the streams of all peers when the certificates change. Unary calls complete on their own,
+/// but a stream can last forever.
+#[derive(Clone, Debug, Default)]
 struct Generation {
-    stop: CancellationToken,
     current: Arc<Mutex<CancellationToken>>,
 }
 
 impl Generation {
-    /// `stop` closes all streams permanently.
-    fn new(stop: CancellationToken) -> Self {
-        let current = Arc::new(Mutex::new(stop.child_token()));
-        Self { stop, current }
-    }
-
     /// Returns the token for a new connection. The next change cancels it, which closes the
     /// streams.
     fn token(&self) -> CancellationToken {
@@ -272,10 +265,6 @@ impl Generation {
     /// Closes the streams on each change, and then yields an item.
     fn renewals<C: Stream<Item = ()>>(&self, changes: C) -> impl Stream<Item = ()> + use<C> {
         let generation = self.clone();
-        changes.map(move |()| {
-            let next = generation.stop.child_token();
-            let mut current = generation.current.lock();
-            std::mem::replace(&mut *current, next).cancel();
-        })
+        changes.map(move |()| std::mem::take(&mut *generation.current.lock()).cancel())
     }
 }

@@ -170,11 +170,11 @@ impl Listener {
 }
 
 /// Returns the next connection that has completed its handshake. Closes a connection if the
-/// certificates changed during the handshake, because its CA may no longer be trusted.
+/// CAs or the revocation lists changed during the handshake, because it may no longer be trusted.
 async fn admitted(handshakes: Option<&mut Handshakes>) -> AdmittedConnection {
     if let Some(Handshakes { completed, tls, .. }) = handshakes {
         while let Some(admitted) = completed.recv().await {
-            if admitted.generation == tls.generation() {
+            if !tls.has_trust_changed_since(admitted.generation) {
                 return admitted;
             }
         }

@@ -92,6 +92,8 @@ const REMOVED_PEER_LINGER: Duration = Duration::from_secs(3);
 const BACKOFF_MIN: Duration = Duration::from_millis(50);
 pub(super) const BACKOFF_MAX: Duration = Duration::from_millis(500);
 
+const REVERIFYING: &str = "the CAs or the CRLs have changed, so the peer must be verified again";
+
 /// The backoff after a rejection.
 const BACKOFF_REJECTED: Duration = Duration::from_secs(5);
 
@@ -144,7 +146,11 @@ impl Dialer {
         for attempt in 0_usize.. {
             self.wait_until_needed(&mut last_needed_at).await;
             self.choose_address(attempt);
-            let broken = self.stream().await;
+            let trust_changed = self.me.security.trust_changed();
+            let broken = tokio::select! {
+                broken = self.stream() => broken,
+                () = trust_changed => StreamEnd::Lost(REVERIFYING.to_owned()),
+            };
             self.outbox.close();
             self.report_stream_end(&broken);
             let mismatch = match &broken {

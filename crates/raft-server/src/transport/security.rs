@@ -6,7 +6,6 @@ mod node_tls;
 use std::io;
 use std::net::{IpAddr, SocketAddr};
 use std::sync::Arc;
-use std::sync::atomic::Ordering;
 
 use futures_util::stream::{self, Stream, StreamExt};
 use raft_api::certificate_names::{client_and_cluster, of_any_node, of_node};
@@ -102,6 +101,17 @@ impl Security {
         match &self.0 {
             Some(tls) => WatchStream::from_changes(tls.renewals.subscribe()).left_stream(),
             None => stream::pending().right_stream(),
+        }
+    }
+
+    /// Resolves when the trusted CAs or the revocation lists next change.
+    pub(crate) fn trust_changed(&self) -> impl Future<Output = ()> + use<> {
+        let generation = self.0.as_ref().map(|tls| tls.trust_generation.subscribe());
+        async move {
+            match generation {
+                Some(mut generation) => drop(generation.changed().await),
+                None => std::future::pending().await,
+            }
         }
     }
 
@@ -278,16 +288,22 @@ impl Security {
         Access::from_config(client, rights, has_keys)
     }
 
-    /// Whether the trusted CAs have changed since the connection's certificate was verified, and
-    /// may no longer include its issuer.
+    /// Whether the connection's certificate was revoked after it was verified, or the trusted CAs
+    /// may no longer include its issuer. This verifies no signature, because it runs for every
+    /// connection at once.
     pub(crate) fn is_stale(&self, remote: &Remote) -> bool {
         let Some(tls) = &self.0 else { return false };
-        if tls.ca_generation.load(Ordering::Acquire) <= remote.generation {
+        if !tls.has_trust_changed_since(remote.generation) {
             return false;
         }
-        let issuer = remote.certificate.as_ref().and_then(|certificate| certificate.issuer);
-        let own = tls.client_port_certificates();
-        !own.is_some_and(|own| own.trusted.ids().any(|ca| Some(ca) == issuer))
+        let is_trusted =
+            remote.certificate.as_ref().zip(tls.client_port_certificates()).is_some_and(
+                |(certificate, own)| {
+                    own.trusted.ids().any(|ca| Some(ca) == certificate.issuer)
+                        && !own.revoked.revokes(certificate)
+                },
+            );
+        !is_trusted
     }
 }
 

@@ -3,6 +3,7 @@
 #![cfg(test)]
 
 mod api_page;
+mod certificate_changes;
 mod client_connections;
 mod cluster;
 mod copies;

@@ -12,7 +12,7 @@ use raft_api::pb::management_rpc_client::ManagementRpcClient;
 use raft_config::{ClusterSpec, TlsMode};
 use raft_rpc::tls::{Credentials, TlsError, TlsStream};
 use rcgen::{CertificateParams, Issuer, KeyPair};
-use test_support::{Cluster, until, within};
+use test_support::{Cluster, text, until, within};
 use time::{Duration, OffsetDateTime};
 use tokio::io::AsyncWriteExt as _;
 use tokio::net::{TcpListener, TcpStream};
@@ -167,22 +167,16 @@ fn certs_never_allows_plaintext() {
 
 /// A copy of the files may be incomplete, or come from the wrong directory.
 #[tokio::test]
-async fn new_files_neither_open_the_node_nor_lock_everybody_out() {
+async fn new_files_never_lock_everybody_out() {
     let cluster = started().await;
     let other = Cluster::new(3);
-    let without_access = std::fs::read_to_string(cluster.config()).unwrap();
-    std::fs::write(cluster.config(), without_access.clone() + "access: {web: all}\n").unwrap();
-    logged(&cluster, "reloaded certificates").await;
-    std::fs::write(cluster.config(), without_access).unwrap();
-    logged(&cluster, "no longer has an `access` section").await;
-
     certs(&other, &[]);
     for name in ["certs/n1.crt", "certs/n1.key"] {
         std::fs::copy(other.dir.path().join(name), cluster.dir.path().join(name)).unwrap();
     }
     logged(&cluster, "peers or clients would reject this certificate").await;
     dial(&cluster, &node_2_of(&cluster, &cluster)).await.unwrap();
-    assert_eq!(cluster.log(1).matches("reloaded certificates").count(), 1);
+    assert_eq!(cluster.log(1).matches("reloaded certificates").count(), 0);
 }
 
 #[tokio::test]
@@ -212,7 +206,7 @@ fn issued(cluster: &Cluster, names: &[&str], valid: Duration) -> String {
 
 #[tokio::test]
 async fn a_node_warns_before_a_client_certificate_expires() {
-    let cluster = started().await;
+    let cluster = crate::permissions::started().await;
     let read = |name| std::fs::read(cluster.dir.path().join("certs").join(name)).unwrap();
     let chain = issued(&cluster, &["web.test.raft-client.internal"], Duration::hours(60));
     let web = Credentials::from_pem(chain.as_bytes(), &read("n1.key"), &read("ca.crt")).unwrap();
@@ -222,6 +216,12 @@ async fn a_node_warns_before_a_client_certificate_expires() {
     }
     logged(&cluster, "days=2").await;
     assert_eq!(cluster.log(1).matches("a client certificate expires soon").count(), 1);
+
+    let expiry = Scrape::of(&cluster, 1).await.count("raft_client_certificate_expiry_seconds", &[]);
+    assert_eq!(i64::try_from(expiry).ok(), web.expires_at());
+    let usage = text(&cluster.run_client(&["usage"]).stdout);
+    let (_, expiring) = usage.split_once("CERTIFICATE EXPIRES").expect(&usage);
+    assert!(expiring.contains("\nweb ") && expiring.contains("2 days"), "{usage}");
 }
 
 #[tokio::test]

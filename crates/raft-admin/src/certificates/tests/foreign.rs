@@ -72,7 +72,7 @@ fn block(label: &str, content: &[u8]) -> String {
 
 fn check(chain: &str, key: &str, roots: &str) -> Result<NodeCertificates, String> {
     let paths = ["n1.crt", "n1.key", CA].map(PathBuf::from);
-    let files = NodeFiles { paths, contents: [chain, key, roots].map(Into::into) };
+    let files = NodeFiles { paths, contents: [chain, key, roots].map(Into::into), crl: None };
     files.check("demo", NodeId(1)).map_err(|error| error.to_string())
 }
 

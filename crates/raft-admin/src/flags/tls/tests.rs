@@ -71,7 +71,7 @@ fn protection_that_cannot_take_effect_prevents_startup() {
         ("CLIENTS --tls-min-version TLS1.1", "is not one of"),
         ("CLIENTS --tls-min-version TLS1.3 --tls-max-version TLS1.2", "is greater than"),
         ("CLIENTS --cipher-suites TLS_RSA_WITH_AES_128_GCM_SHA256", "no supported suite"),
-        ("CLIENTS --client-crl-file /r", "is not supported"),
+        ("CLIENTS --client-crl-file /r", "--client-crl-file needs --trusted-ca-file"),
         ("PEERS --peer-trusted-ca-file=", "needs --peer-trusted-ca-file"),
         ("PEERS --peer-client-key-file /k", "needs --peer-client-cert-file"),
         ("PEERS --peer-cert-allowed-cn ,", "is not a list"),

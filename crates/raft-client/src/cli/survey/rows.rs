@@ -101,7 +101,7 @@ impl Identities {
         (groups.len() > 1).then(|| {
             format!(
                 "clients have different permissions on {}: use the same `access` section in every \
-                 node's cluster file",
+                 node's cluster file, and give all nodes the same CRL",
                 groups.join(" than on ")
             )
         })

@@ -17,6 +17,7 @@ use serde::Serialize;
 use serde_json::{Value, json};
 use tokio::time::{Instant, sleep};
 
+use super::expiring::ExpiringCertificates;
 use super::old_ca::OldCaUsers;
 
 /// The time between the two samples that give the rates.
@@ -30,6 +31,7 @@ pub(super) struct Clients {
     missing: Vec<(String, Fault)>,
     /// `None` unless a CA rotation is in progress.
     old_ca: Option<OldCaUsers>,
+    expiring: ExpiringCertificates,
 }
 
 #[derive(Debug, Default, Serialize)]
@@ -76,7 +78,9 @@ impl Clients {
         rows.sort_by_key(|row| Reverse((row.requests_per_s, row.requests)));
         rows.truncate(limit);
         let old_ca = OldCaUsers::find(&reports, missing.is_empty());
-        Self { busiest: (missing.len() < nodes.len()).then_some(rows), missing, old_ca }
+        let expiring =
+            ExpiringCertificates::find(reports.iter().flat_map(|(_, report)| &report.certificates));
+        Self { busiest: (missing.len() < nodes.len()).then_some(rows), missing, old_ca, expiring }
     }
 
     pub(super) fn text(&self) -> String {
@@ -109,12 +113,18 @@ impl Clients {
         };
         let busiest = self.busiest.as_ref().map(|rows| table(header, rows.iter().map(cells)));
         let old_ca = self.old_ca.as_ref().map(OldCaUsers::text);
-        busiest.into_iter().chain(old_ca).flat_map(|part| ["\n".to_owned(), part]).collect()
+        let parts = [busiest, self.expiring.text(), old_ca];
+        parts.into_iter().flatten().flat_map(|part| ["\n".to_owned(), part]).collect()
     }
 
     pub(super) fn json(&self) -> Value {
         let missing: Vec<&String> = self.missing.iter().map(|(node, _)| node).collect();
-        json!({ "clients": self.busiest, "nodes_without_clients": missing, "old_ca": self.old_ca })
+        json!({
+            "clients": self.busiest,
+            "nodes_without_clients": missing,
+            "expiring_certificates": self.expiring,
+            "old_ca": self.old_ca,
+        })
     }
 
     /// Why clients are missing, if some are.

@@ -119,9 +119,9 @@ impl ActiveCertificates {
         [&self.clients, &self.peers, &self.dialing].into_iter().flatten()
     }
 
-    /// The contents of all CA bundles.
-    pub(super) fn ca_certs(&self) -> Vec<&[u8]> {
-        self.all().map(|certificates| certificates.files.ca_certs()).collect()
+    /// The contents of all CA bundles and revocation lists.
+    pub(super) fn trust(&self) -> Vec<[&[u8]; 2]> {
+        self.all().map(|own| [own.files.ca_certs(), own.files.crls()]).collect()
     }
 
     /// The certificates for a connection to this port.

@@ -3,7 +3,6 @@
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
-use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
 use parking_lot::{Mutex, RwLock};
@@ -42,8 +41,8 @@ pub(crate) struct NodeTls {
     pub(super) generation: watch::Sender<u64>,
     /// Signals a change of the certificates.
     pub(super) renewals: watch::Sender<()>,
-    /// The generation in which the CAs last changed.
-    pub(super) ca_generation: AtomicU64,
+    /// The generation in which the CAs or the revocation lists last changed.
+    pub(super) trust_generation: watch::Sender<u64>,
     /// Why the last reload failed. Empty if it succeeded.
     reload_error: Mutex<String>,
 }
@@ -79,7 +78,7 @@ impl NodeTls {
             rules: RwLock::new(config.access.clone().or_else(|| config.default_access())),
             generation: watch::Sender::new(0),
             renewals: watch::Sender::new(()),
-            ca_generation: AtomicU64::new(0),
+            trust_generation: watch::Sender::new(0),
             reload_error: Mutex::default(),
         })
     }
@@ -102,7 +101,7 @@ impl NodeTls {
             if let Some(port) = self.naming.port(role) {
                 certificate.check_allowed(port).map_err(TlsError::Untrusted)?;
             }
-            self.warn_of_client_expiry(certificate, secured.remote_expires_at());
+            self.warn_of_client_expiry(certificate);
         }
         Ok((secured, certificate))
     }
@@ -184,8 +183,8 @@ impl NodeTls {
 
     /// Warns once a day about an expiring client certificate, because most applications do not
     /// check their own.
-    fn warn_of_client_expiry(&self, certificate: &PresentedCertificate, expires_at: Option<i64>) {
-        let Some(days) = expires_at.and_then(few_days_until) else { return };
+    fn warn_of_client_expiry(&self, certificate: &PresentedCertificate) {
+        let Some(days) = certificate.expires_at.and_then(few_days_until) else { return };
         let client = match self.naming {
             Naming::Cluster(_) => {
                 certificate.names.iter().find_map(|name| Some(client_and_cluster(name)?.0))
@@ -217,11 +216,11 @@ impl NodeTls {
         let results = [self.reload_certificates(), self.reload_permissions()];
         let has_changed = results.contains(&Ok(true));
         if has_changed {
-            let have_cas_changed = before.ca_certs() != self.in_use().ca_certs();
+            let has_trust_changed = before.trust() != self.in_use().trust();
             self.generation.send_modify(|generation| {
                 *generation += 1;
-                if have_cas_changed {
-                    self.ca_generation.store(*generation, Ordering::Release);
+                if has_trust_changed {
+                    self.trust_generation.send_replace(*generation);
                 }
             });
         }
@@ -248,18 +247,13 @@ impl NodeTls {
             return Err(format!("{} is no longer a regular file", cluster_file.display()));
         }
         let read = ClusterSpec::load(cluster_file).map_err(|error| error.to_string())?;
+        let rules = read.access.as_ref().or(self.default_rules.as_ref());
         let mut known = self.rules.write();
-        if known.as_ref() == read.access.as_ref().or(self.default_rules.as_ref()) {
+        if known.as_ref() == rules {
             return Ok(false);
         }
         let file = cluster_file.display();
-        // The file may be an incomplete or old copy, or the file of another cluster.
-        if read.access.is_none() {
-            return Err(format!(
-                "{file} no longer has an `access` section. To apply the default permissions, \
-                 restart the node"
-            ));
-        }
+        // The file may be an old copy, or the file of another cluster.
         let (cluster, is_same) = match (&self.naming, &read.tls) {
             (Naming::Cluster(own), TlsMode::On(files)) => {
                 (&own.name, files.name.eq_ignore_ascii_case(&own.name))
@@ -278,7 +272,7 @@ impl NodeTls {
         if !is_same {
             return Err(format!("{file} has permissions for a cluster other than {cluster}"));
         }
-        known.clone_from(&read.access);
+        *known = rules.cloned();
         drop(known);
         for warning in read.access_warnings() {
             tracing::warn!(node = %self.id, "{warning}");
@@ -291,9 +285,16 @@ impl NodeTls {
         *self.generation.borrow()
     }
 
-    /// A checksum of the client permissions, for comparison across nodes.
+    /// Whether the CAs or the revocation lists have changed after this generation.
+    pub(crate) fn has_trust_changed_since(&self, generation: u64) -> bool {
+        generation < *self.trust_generation.borrow()
+    }
+
+    /// A checksum of the client permissions and revocations, for comparison across nodes.
     pub(crate) fn rights_checksum(&self) -> u32 {
-        access_checksum(self.rules.read().as_ref())
+        let certificates = self.client_port_certificates();
+        let revoked = certificates.iter().flat_map(|own| own.revoked.serial_numbers());
+        revoked.fold(access_checksum(self.rules.read().as_ref()), crc32c::crc32c_append)
     }
 
     /// Why the last reload failed. Empty if it succeeded.
