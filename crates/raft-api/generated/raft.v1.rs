@@ -4173,9 +4173,9 @@ pub struct PeerPriority {
     /// One bit for each member that has acknowledged the priority, in the order of their IDs.
     #[prost(uint64, tag = "4")]
     pub reached: u64,
-    /// The index of the membership that `reached` refers to.
-    #[prost(uint64, tag = "5")]
-    pub members_as_of: u64,
+    /// A hash of those IDs.
+    #[prost(fixed64, tag = "5")]
+    pub members_hash: u64,
 }
 /// The follower's disk space in bytes, which limits the leader's quota.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]

@@ -75,8 +75,8 @@ pub struct Announcement {
     pub uptime_s: u64,
     /// One bit for each member that has acknowledged the priority, in the order of their IDs.
     pub reached: u64,
-    /// The index of the configuration that `reached` refers to.
-    pub members_as_of: Index,
+    /// A hash of those IDs. The recipient may have another configuration.
+    pub members_hash: u64,
 }
 
 /// A summary of a member's state. Members that have applied the same entries have equal ones.

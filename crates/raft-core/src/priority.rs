@@ -129,11 +129,18 @@ impl Node {
             process: self.config.seed,
             uptime_s: self.now.since(self.priorities.started_at).as_secs(),
             reached: members.iter().rev().fold(0, |bits, id| bits << 1 | bit(id)),
-            members_as_of: self.members.since().index,
+            members_hash: self.members_hash(),
         };
         for to in members.into_iter().filter(|id| *id != me) {
             self.send_extension(to, ExtensionBody::Priority(announcement));
         }
+    }
+
+    /// An FNV-1a hash of the members' IDs. Nodes with different snapshots disagree about the index
+    /// of the same configuration.
+    fn members_hash(&self) -> u64 {
+        let add = |hash: u64, id: NodeId| (hash ^ id.0).wrapping_mul(0x0100_0000_01b3);
+        self.members.active().members().into_iter().fold(0xcbf2_9ce4_8422_2325, add)
     }
 
     fn has_acked_priority(&self, id: NodeId) -> bool {
@@ -156,7 +163,7 @@ impl Node {
         let Role::Leader(leader) = &self.role else { return Vec::new() };
         let voter = self.priorities.voters.get(&id).filter(|_| self.priority_of(id) != 0);
         let Some(Voter { announcement, .. }) = voter else { return Vec::new() };
-        let is_current = announcement.members_as_of == self.members.since().index;
+        let is_current = announcement.members_hash == self.members_hash();
         let mut bits = if is_current { announcement.reached } else { 0 };
         let mut unreached = Vec::new();
         for member in self.members.active().members() {
@@ -247,7 +254,7 @@ impl Node {
             let Role::Leader(leader) = &self.role else { return };
             let reaches_all = self.unreached_by(id).is_empty();
             // After a membership change, the next announcement decides.
-            let is_outdated = voter.announcement.members_as_of != self.members.since().index;
+            let is_outdated = voter.announcement.members_hash != self.members_hash();
             let is_healthy = leader.transfer.is_none()
                 && leader.peers.get(id).is_some_and(|peer| self.check_target(id, peer).is_ok())
                 && (reaches_all || is_outdated);

@@ -26,10 +26,8 @@ impl PeerExtension {
                 Self { report: Some(PeerReport { index: index.0, hash, digest }), ..empty }
             }
             ExtensionBody::Priority(voter) => {
-                let Announcement { priority, process, uptime_s, reached, .. } = voter;
-                let members_as_of = voter.members_as_of.0;
-                let voter =
-                    pb::PeerPriority { priority, process, uptime_s, reached, members_as_of };
+                let Announcement { priority, process, uptime_s, reached, members_hash } = voter;
+                let voter = pb::PeerPriority { priority, process, uptime_s, reached, members_hash };
                 Self { priority: Some(voter), ..empty }
             }
             ExtensionBody::PriorityAck => Self { priority_ack: true, ..empty },
@@ -55,9 +53,8 @@ impl PeerExtension {
         } else if let Some(PeerDiskSpace { size, available, is_short }) = self.disk_space {
             Some(ExtensionBody::DiskSpace { size, available, is_short })
         } else if let Some(voter) = self.priority {
-            let pb::PeerPriority { priority, process, uptime_s, reached, .. } = voter;
-            let members_as_of = Index(voter.members_as_of);
-            let voter = Announcement { priority, process, uptime_s, reached, members_as_of };
+            let pb::PeerPriority { priority, process, uptime_s, reached, members_hash } = voter;
+            let voter = Announcement { priority, process, uptime_s, reached, members_hash };
             Some(ExtensionBody::Priority(voter))
         } else if self.priority_ack {
             Some(ExtensionBody::PriorityAck)
@@ -120,7 +117,7 @@ mod tests {
                 process: 2,
                 uptime_s: 1,
                 reached: 5,
-                members_as_of: Index(4),
+                members_hash: 4,
             }),
             ExtensionBody::PriorityAck,
             ExtensionBody::DiskSpace { size: 6, available: 5, is_short: true },

@@ -48,7 +48,7 @@ pub(super) fn put_extension(out: &mut Vec<u8>, extension: &Extension) {
         }
         ExtensionBody::Priority(voter) => {
             put_numbers(out, &[PRIORITY, voter.priority.into(), voter.process, voter.uptime_s]);
-            put_numbers(out, &[voter.reached, voter.members_as_of.0]);
+            put_numbers(out, &[voter.reached, voter.members_hash]);
         }
         ExtensionBody::PriorityAck => put_numbers(out, &[PRIORITY_ACK]),
     }
@@ -92,7 +92,7 @@ pub(super) fn take_extension(from: &mut Bytes) -> Option<Extension> {
                 process: take_u64(from)?,
                 uptime_s: take_u64(from)?,
                 reached: take_u64(from)?,
-                members_as_of: Index(take_u64(from)?),
+                members_hash: take_u64(from)?,
             }),
             PRIORITY_ACK => ExtensionBody::PriorityAck,
             _ => return None,

@@ -154,11 +154,13 @@ fn extensions() -> impl Strategy<Value = Extension> {
         delegation.prop_map(ExtensionBody::Delegate),
         Just(ExtensionBody::Subscribe),
         Just(ExtensionBody::RequestCheck),
-        any::<(u32, [u64; 4])>().prop_map(|(priority, [process, uptime_s, reached, index])| {
-            let members_as_of = Index(index);
-            let voter = crate::Announcement { priority, process, uptime_s, reached, members_as_of };
-            ExtensionBody::Priority(voter)
-        }),
+        any::<(u32, [u64; 4])>().prop_map(
+            |(priority, [process, uptime_s, reached, members_hash])| {
+                let voter =
+                    crate::Announcement { priority, process, uptime_s, reached, members_hash };
+                ExtensionBody::Priority(voter)
+            }
+        ),
         Just(ExtensionBody::PriorityAck),
         any::<(u64, u64, bool)>().prop_map(|(size, available, is_short)| {
             ExtensionBody::DiskSpace { size, available, is_short }
