@@ -374,6 +374,7 @@ impl Node {
             change: None,
             removed_peers: BTreeSet::new(),
             transfer: None,
+            was_disk_behind_commit: false,
         });
         self.failed_leader = None;
         self.undecided = 0;

@@ -103,6 +103,8 @@ pub(crate) struct Leader {
     pub(crate) removed_peers: BTreeSet<NodeId>,
     /// The leadership transfer in progress.
     pub(crate) transfer: Option<Transfer>,
+    /// Whether the other nodes had committed ahead of this node's disk at the last review.
+    pub(crate) was_disk_behind_commit: bool,
 }
 
 /// A read that is waiting on the leader.

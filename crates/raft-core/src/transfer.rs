@@ -309,7 +309,10 @@ impl Node {
         let rounds = self.config.heartbeat.saturating_mul(2);
         let timeout = self.config.election_timeout.saturating_add(rounds);
         let is_disk_behind_commit = self.disk.durable() < self.commit;
-        if is_disk_behind_commit
+        let Role::Leader(leader) = &mut self.role else { return };
+        // A disk that is only just as slow finishes within the next heartbeat interval.
+        if core::mem::replace(&mut leader.was_disk_behind_commit, is_disk_behind_commit)
+            && is_disk_behind_commit
             && self.disk.is_stalled(self.now, timeout)
             && let Ok(Some(to)) = self.find_successor(None)
         {
