@@ -167,6 +167,8 @@ fn priorities(reports: &[&StatusResponse]) -> String {
 
 /// Completes a sentence about the voter with the highest priority.
 fn why_not_leader(handover: Option<&PendingHandover>) -> String {
+    /// How long a voter without earlier failures must be healthy.
+    const SETTLE_TIME: Duration = Duration::from_secs(3);
     match handover {
         Some(PendingHandover { unreached, .. }) if !unreached.is_empty() => format!(
             "does not take over, because it cannot reach {}, which the leader can: check the \
@@ -175,7 +177,15 @@ fn why_not_leader(handover: Option<&PendingHandover>) -> String {
         ),
         Some(PendingHandover { wait_ms: Some(ms), .. }) => {
             let wait = Duration::from_secs(ms.div_ceil(1000).max(1));
-            format!("takes over in {} if it stays healthy", humantime::format_duration(wait))
+            let reason = if wait > SETTLE_TIME {
+                ", because it has repeatedly restarted or lost leadership"
+            } else {
+                ""
+            };
+            format!(
+                "takes over in {} if it stays healthy{reason}",
+                humantime::format_duration(wait)
+            )
         }
         _ => "does not take over until it is connected to the leader, up to date, and has a \
               working disk"

@@ -127,6 +127,7 @@ pub(super) struct Others {
 #[expect(clippy::struct_excessive_bools, reason = "the facts are independent")]
 struct Situation {
     state: ServingState,
+    previous: ClientPolicy,
     is_leader: bool,
     is_read_replica: bool,
     /// Whether this process has ever been in [`ServingState::Serving`].
@@ -207,7 +208,8 @@ impl ClientPolicy {
                 Self::Accept
             }
             State::Starting | State::Joining => Self::Deflect,
-            // A stopping node closes its port instead.
+            // A stopping node soon closes its port.
+            State::Stopping => situation.previous,
             _ => Self::Accept,
         }
     }
@@ -318,6 +320,7 @@ impl<S: StateMachine> Driver<S> {
 
         let clients = ClientPolicy::decide(Situation {
             state,
+            previous: self.serving.clients,
             is_leader: self.replica.is_leader(),
             is_read_replica: !node.membership().is_voter(node.id()),
             has_served: self.has_served,
@@ -340,6 +343,9 @@ impl<S: StateMachine> Driver<S> {
             ServingState::Stopping
         } else if member == MemberStatus::Removed {
             ServingState::Removed
+        } else if member == MemberStatus::AwaitsPromotion && !self.has_caught_up() {
+            // After a restart, a voter no longer knows that its promotion was committed.
+            ServingState::Starting
         } else if member != MemberStatus::Full {
             ServingState::Joining
         } else if !self.has_caught_up() {

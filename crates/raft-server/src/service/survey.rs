@@ -1,10 +1,11 @@
 //! While this node does not serve, asks the other members whether they do. The driver decides from
 //! their responses what happens to this node's clients.
 
-use std::collections::BTreeSet;
 use std::time::Duration;
 
+use futures_util::StreamExt as _;
 use futures_util::future::join_all;
+use futures_util::stream::FuturesUnordered;
 use raft_api::pb::ClusterMembers;
 use raft_core::NodeId;
 use raft_replica::driver::Survey;
@@ -15,15 +16,6 @@ use super::{ServiceContext, members};
 
 /// The delay before each survey. A node that recovers sooner asks nobody.
 const INTERVAL: Duration = Duration::from_millis(500);
-
-/// How another member has responded.
-enum Response {
-    List(ClusterMembers),
-    /// Its process is not running.
-    Refused,
-    /// It may be serving on the other side of a partition.
-    Unreachable,
-}
 
 /// Runs until the event loop exits.
 pub(super) async fn run(context: ServiceContext) {
@@ -46,41 +38,50 @@ async fn survey(context: &ServiceContext) -> Survey {
         others.extend(node.config.nodes.iter().map(|node| node.id));
     }
     others.remove(&node.id);
-    let responses = join_all(others.iter().map(|&id| ask(context, id))).await;
+    let mut responses: FuturesUnordered<_> =
+        others.into_iter().map(async |id| (id, fetch_list(context, id).await)).collect();
 
-    let mut survey = Survey { serving: BTreeSet::new(), is_outage: true, is_removed: false };
-    for (id, response) in others.into_iter().zip(responses) {
-        match response {
-            Response::List(list) if list.is_current => {
-                survey.is_outage = false;
-                survey.serving.extend((!list.has_trouble).then_some(id));
-                survey.is_removed |= members::confirms_removal(context, &list).await;
-            }
-            Response::List(_) | Response::Refused => (),
-            Response::Unreachable => survey.is_outage = false,
+    let mut survey = Survey { is_outage: true, ..Survey::default() };
+    let mut silent = Vec::new();
+    while let Some((id, list)) = responses.next().await {
+        silent.extend(list.is_none().then_some(id));
+        let Some(list) = list.filter(|list| list.is_current) else { continue };
+        survey.is_outage = false;
+        survey.serving.extend((!list.has_trouble).then_some(id));
+        survey.is_removed |= members::confirms_removal(context, &list).await;
+        // An unreachable member must not delay the result. Only disk trouble needs a quorum.
+        if !survey.serving.is_empty() && !context.handle.view().serving.has_disk_trouble {
+            break;
         }
+    }
+    if survey.is_outage {
+        let stopped = join_all(silent.into_iter().map(|id| is_stopped(context, id))).await;
+        survey.is_outage = !stopped.contains(&false);
     }
     survey
 }
 
-async fn ask(context: &ServiceContext, id: NodeId) -> Response {
+async fn fetch_list(context: &ServiceContext, id: NodeId) -> Option<ClusterMembers> {
     let node = &context.node;
     let limit = members::fetch_timeout(&node.config);
-    let mut addresses = node.address_book.peer_addresses(id);
-    for address in &addresses {
-        if let Ok(list) = members::fetch_from(&node.security, address, limit).await {
-            return Response::List(list);
+    for address in node.address_book.peer_addresses(id) {
+        if let Ok(list) = members::fetch_from(&node.security, &address, limit).await {
+            return Some(list);
         }
     }
+    None
+}
+
+/// Whether a member refuses connections. An unreachable one may be serving on the other side of a
+/// partition.
+async fn is_stopped(context: &ServiceContext, id: NodeId) -> bool {
+    let node = &context.node;
     // A firewall or a proxy may refuse peer connections to a node that still serves its clients.
-    let client_address = node.address_book.client_address(id);
-    if !client_address.is_empty() {
-        addresses = vec![client_address];
-    }
+    let addresses = match node.address_book.client_address(id) {
+        client if client.is_empty() => node.address_book.peer_addresses(id),
+        client => vec![client],
+    };
+    let limit = members::fetch_timeout(&node.config);
     let attempts = join_all(addresses.iter().map(|address| dial(address, limit))).await;
-    if attempts.into_iter().all(|attempt| attempt.is_err_and(|error| error.is_refused())) {
-        Response::Refused
-    } else {
-        Response::Unreachable
-    }
+    attempts.into_iter().all(|attempt| attempt.is_err_and(|error| error.is_refused()))
 }
