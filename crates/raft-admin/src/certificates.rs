@@ -75,6 +75,8 @@ pub(crate) struct CertificatePlan {
 pub(crate) enum Change {
     /// Uses the newest CA to issue every certificate that is missing, expiring or from another CA.
     Renew,
+    /// Revokes the certificates in [`CertificatePlan::revoke`], and replaces only those.
+    Revoke,
     /// Adds a new trusted CA, which starts issuing certificates on the next call.
     AddCa,
     /// Stops trusting CAs that are no longer in use.
@@ -86,6 +88,8 @@ pub(crate) enum Change {
 pub(crate) struct IssueReport {
     /// The files that were written.
     pub(crate) written: Vec<PathBuf>,
+    /// Whether the directory has a CRL.
+    pub(crate) has_crl: bool,
     /// The number of certificates that were revoked.
     pub(crate) revoked: usize,
     /// Whether a new CA was added to existing ones, and has yet to issue certificates.
@@ -133,9 +137,12 @@ pub(crate) fn issue(plan: &CertificatePlan, change: Change) -> Result<IssueRepor
     let mut issuer = Issuer::open(plan)?;
     let is_first = issuer.ca_certs.is_empty();
     let is_new = issuer.add_ca_to_bundle()?;
-    issuer.revoke()?;
     let old = issuer.ca_certs.first().filter(|ca| ca.expires < issuer.now + RENEWAL_WINDOW);
     match change {
+        Change::Revoke => {
+            issuer.revoke()?;
+            issuer.renew()?;
+        }
         // A new CA would cut the holders of these certificates off from their cluster.
         _ if is_first && !is_new && !issuer.issued.is_empty() && change != Change::AddCa => {
             return Err(IssueError::NoKey { path: issuer.dir.path(CA_KEY) });
@@ -160,6 +167,7 @@ pub(crate) fn issue(plan: &CertificatePlan, change: Change) -> Result<IssueRepor
     }
     issuer.update_clients()?;
     issuer.record_issued()?;
+    issuer.report.has_crl = issuer.dir.read(CRL)?.is_some();
     let Issuer { dir, own, ca_certs, report, .. } = issuer;
     let mut written = dir.commit(&own)?;
     // The operator does nothing with this file.
@@ -172,7 +180,7 @@ impl<'a> Issuer<'a> {
     fn open(plan: &'a CertificatePlan) -> Result<Self, IssueError> {
         let dir = Directory::open(&plan.dir)?;
         let ca_certs = dir.certificates(CA)?;
-        let revoked = revoke::read_crl(&dir)?;
+        let revoked = revoke::read_crl(&dir, &ca_certs)?;
         let mut clients = plan.clients.clone();
         clients.insert(ADMIN.to_owned());
         let mut issuer = Self {
@@ -352,6 +360,10 @@ impl<'a> Issuer<'a> {
         names: &BTreeSet<String>,
     ) -> Result<bool, IssueError> {
         let issued = self.issued.iter().find(|issued| issued.file == file);
+        // No other file may hold up a revocation.
+        if !self.plan.revoke.is_empty() {
+            return Ok(!issued.is_some_and(|it| self.must_replace_revoked(&it.certificate)));
+        }
         let chain = self.dir.read(file)?;
         let key = self.dir.read(key)?;
         let Some(IssuedCertificate { node, certificate, rest, .. }) = issued else {

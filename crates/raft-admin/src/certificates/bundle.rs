@@ -40,6 +40,11 @@ impl CaBundle {
         self.0.iter().map(|ca| CaId::of_key(&ca.public_key))
     }
 
+    /// Whether a CA has this DER-encoded subject.
+    pub(super) fn has_name(&self, name: &[u8]) -> bool {
+        self.0.iter().any(|ca| ca.subject == name)
+    }
+
     /// The CA of a DER-encoded chain that a handshake has verified against this bundle.
     pub fn issuer_of_verified<'a>(&self, chain: impl Iterator<Item = &'a [u8]>) -> Option<CaId> {
         // Outside a rotation, a handshake verifies no additional signature.

@@ -12,6 +12,7 @@ use x509_parser::certificate::X509Certificate;
 use x509_parser::prelude::FromDer as _;
 use x509_parser::revocation_list::CertificateRevocationList;
 
+use super::bundle::CaBundle;
 use super::presented::PresentedCertificate;
 use super::stored::StoredCertificate;
 
@@ -33,6 +34,8 @@ pub(super) struct Crl {
     /// The revoked serial numbers, and when each was revoked.
     pub(super) entries: BTreeMap<Vec<u8>, OffsetDateTime>,
     pub(super) number: u64,
+    /// The name of its CA, for messages.
+    issuer: String,
 }
 
 impl Serial {
@@ -53,7 +56,7 @@ impl Revocations {
                 .collect();
             let number = parsed.crl_number().and_then(|it| it.try_into().ok()).unwrap_or(0);
             let issuer = parsed.issuer();
-            let crl = Crl { der: der.clone(), entries, number };
+            let crl = Crl { der: der.clone(), entries, number, issuer: issuer.to_string() };
             // The TLS library would use only the first.
             if lists.insert(issuer.as_raw().to_vec(), crl).is_some() {
                 return Err(format!(
@@ -80,6 +83,36 @@ impl Revocations {
     /// All revoked serial numbers, in order.
     pub fn serial_numbers(&self) -> BTreeSet<&[u8]> {
         self.0.values().flat_map(|crl| crl.entries.keys().map(Vec::as_slice)).collect()
+    }
+
+    /// Whether the first certificate in this PEM file, or one of its intermediates, is revoked.
+    pub(super) fn revokes_chain(&self, chain: &[u8]) -> bool {
+        let chain = StoredCertificate::all(chain).unwrap_or_default();
+        chain.iter().any(|certificate| self.contains(&certificate.serial))
+    }
+
+    /// Checks that these lists may replace the former ones. Only a newer list of the same CA can
+    /// undo a revocation, so that a missing, old or foreign file admits nobody.
+    pub(super) fn check_replaces(&self, former: &Self, trusted: &CaBundle) -> Result<(), String> {
+        for (name, old) in &former.0 {
+            let new = self.0.get(name);
+            let is_kept = |serial| new.is_some_and(|new| new.entries.contains_key(serial));
+            let is_superseded = new.map_or(!trusted.has_name(name), |new| old.number < new.number);
+            if !is_superseded && !old.entries.keys().all(is_kept) {
+                return Err(format!(
+                    "it is missing, or lacks certificates that {} has revoked: restore the latest \
+                     list, or restart the node to accept them again",
+                    old.issuer
+                ));
+            }
+        }
+        Ok(())
+    }
+
+    /// Whether there are lists, but none is from a trusted CA. They can then only apply to an
+    /// intermediate CA.
+    pub fn are_all_foreign(&self, trusted: &CaBundle) -> bool {
+        !self.0.is_empty() && !self.0.keys().any(|name| trusted.has_name(name))
     }
 
     /// Checks each list against the trusted CAs with its name. After a mismatch, a handshake would

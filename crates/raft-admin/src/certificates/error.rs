@@ -12,6 +12,8 @@ pub(crate) enum IssueError {
     File { path: PathBuf, error: io::Error },
     #[error("{}: {reason}", path.display())]
     Corrupt { path: PathBuf, reason: String },
+    #[error("{}: {reason}", path.display())]
+    CorruptCrl { path: PathBuf, reason: String },
     #[error("{} is missing, but is required to issue certificates", path.display())]
     NoKey { path: PathBuf },
     #[error("{} does not match the first CA in ca.crt", path.display())]
@@ -49,6 +51,9 @@ impl IssueError {
         let hint = match self {
             Self::Corrupt { .. } | Self::WrongCaBundle { .. } => {
                 "fix this file or move it to another directory, then rerun the command"
+            }
+            Self::CorruptCrl { .. } => {
+                "copy this file back from a node. Without it, you must revoke each name again"
             }
             Self::NoKey { .. } | Self::WrongKey { .. } => {
                 "run this command on the machine that has the key, or get the certificates from \

@@ -37,6 +37,7 @@ pub struct NodeCertificates {
     pub ca: Expiry,
     pub trusted: CaBundle,
     pub revoked: Revocations,
+    is_revoked: bool,
     /// The trusted CA that issued the node's certificate.
     pub issuer: Option<CaId>,
 }
@@ -72,6 +73,9 @@ impl CertificatesError {
                      file: `chown USER {}`",
                     shell_words::quote(&path.to_string_lossy())
                 )
+            }
+            Self::Invalid { error: CredentialsError::Crl(_), .. } => {
+                "copy the file again; see docs/reference/security.md#revocation-lists".to_owned()
             }
             _ if matches!(mode, TlsMode::Ports(_)) => {
                 "see docs/reference/security.md#certificates-that-name-hosts".to_owned()
@@ -134,7 +138,8 @@ impl NodeFiles {
     }
 
     /// Validates the certificate in every role: as a client of its peers, and as a server for peers
-    /// and clients. Assumes that they trust the same CAs.
+    /// and clients. Assumes that they trust the same CAs. A revoked certificate passes, because a
+    /// running node must still load the list: see [`NodeCertificates::check_not_revoked`].
     pub fn check(self, cluster: &str, id: NodeId) -> Result<NodeCertificates, CertificatesError> {
         let (credentials, revoked) = self.load(true, &Protocols::newest())?;
         // Peers compare the names exactly, so a wildcard is not enough.
@@ -145,7 +150,9 @@ impl NodeFiles {
                 return Err(self.rejected(lacks_name(names, name)));
             }
         }
-        credentials.try_handshake(&own_name).map_err(|reason| self.rejected(reason))?;
+        if !revoked.revokes_chain(&self.contents[0]) {
+            credentials.try_handshake(&own_name).map_err(|reason| self.rejected(reason))?;
+        }
         self.with_expiry(credentials, revoked)
     }
 
@@ -207,11 +214,35 @@ impl NodeFiles {
         let own = expiry(path.map(|path| path.chain), chain_path);
         let trusted = CaBundle::new(roots);
         let issuer = trusted.find_issuer(&chain);
-        Ok(NodeCertificates { files: self, credentials, own, ca, trusted, revoked, issuer })
+        let is_revoked = revoked.revokes_chain(&self.contents[0]);
+        Ok(NodeCertificates {
+            files: self,
+            credentials,
+            own,
+            ca,
+            trusted,
+            revoked,
+            is_revoked,
+            issuer,
+        })
     }
 }
 
 impl NodeCertificates {
+    /// Checks that the node's own lists do not revoke its certificate.
+    pub fn check_not_revoked(&self) -> Result<(), CertificatesError> {
+        if self.is_revoked {
+            return Err(self.files.rejected("it has been revoked".to_owned()));
+        }
+        Ok(())
+    }
+
+    /// Checks that these certificates may replace those of a running node.
+    pub fn check_replaces(&self, former: &Self) -> Result<(), CertificatesError> {
+        let checked = self.revoked.check_replaces(&former.revoked, &self.trusted);
+        checked.map_err(|reason| former.files.invalid(CredentialsError::Crl(reason)))
+    }
+
     /// The earliest expiry, if it is near, and the whole days remaining (negative once expired).
     pub fn expires_soon(&self) -> Option<(&Expiry, i64)> {
         let first = if self.ca.at < self.own.at { &self.ca } else { &self.own };

@@ -20,19 +20,22 @@ use super::{CLOCK_SKEW_MAX, CRL, Issuer};
 /// The file with those copies.
 pub(super) const ISSUED: &str = "ca.issued";
 
-pub(super) fn read_crl(dir: &Directory) -> Result<Revocations, IssueError> {
+pub(super) fn read_crl(
+    dir: &Directory,
+    ca_certs: &[StoredCertificate],
+) -> Result<Revocations, IssueError> {
     let Some(content) = dir.read(CRL)? else { return Ok(Revocations::default()) };
-    Revocations::read(&content)
-        .map_err(|reason| IssueError::Corrupt { path: dir.path(CRL), reason })
+    let corrupt = |reason| IssueError::CorruptCrl { path: dir.path(CRL), reason };
+    let revoked = Revocations::read(&content).map_err(corrupt)?;
+    revoked.check_signatures(ca_certs).map_err(corrupt)?;
+    Ok(revoked)
 }
 
 impl Issuer<'_> {
     /// Adds the certificates of the planned names to the CRL. Renewal then replaces them.
     pub(super) fn revoke(&mut self) -> Result<(), IssueError> {
-        if self.plan.revoke.is_empty() {
-            return Ok(());
-        }
-        let known = self.valid_certificates()?;
+        let mut known = self.unexpired_certificates()?;
+        known.retain(|serial, _| !self.revoked.contains(serial));
         let mut serials = Vec::new();
         for name in &self.plan.revoke {
             let owned: Vec<_> = known.values().filter(|it| self.belongs_to(it, name)).collect();
@@ -70,21 +73,27 @@ impl Issuer<'_> {
         let others = self.revoked.0.iter().filter(|(issuer, _)| **issuer != ca.subject);
         content.extend(others.map(|(_, crl)| pem_block("X509 CRL", &crl.der)));
         self.dir.stage(CRL, content);
-        self.revoked = read_crl(&self.dir)?;
+        self.revoked = read_crl(&self.dir, &self.ca_certs)?;
         Ok(())
+    }
+
+    /// Whether this certificate is revoked, and this command may replace its key.
+    pub(super) fn must_replace_revoked(&self, certificate: &StoredCertificate) -> bool {
+        self.revoked.contains(&certificate.serial) && self.own.contains(certificate)
     }
 
     /// Updates the copies, if this run changes any file.
     pub(super) fn record_issued(&mut self) -> Result<(), IssueError> {
-        let valid = self.valid_certificates()?;
-        if self.dir.has_changes() && !valid.is_empty() {
-            self.dir.stage(ISSUED, valid.values().map(StoredCertificate::pem).collect());
+        let known = self.unexpired_certificates()?;
+        if self.dir.has_changes() && !known.is_empty() {
+            self.dir.stage(ISSUED, known.values().map(StoredCertificate::pem).collect());
         }
         Ok(())
     }
 
-    /// The former, current and staged certificates that nodes would accept.
-    fn valid_certificates(&self) -> Result<BTreeMap<Serial, StoredCertificate>, IssueError> {
+    /// The former, current and staged certificates of the trusted CAs. This includes revoked ones,
+    /// in case the CRL is lost.
+    fn unexpired_certificates(&self) -> Result<BTreeMap<Serial, StoredCertificate>, IssueError> {
         let mut all = self.dir.certificates(ISSUED)?;
         all.extend(self.issued.iter().map(|issued| issued.certificate.clone()));
         let nodes = self.plan.nodes.iter().map(|(id, _)| format!("{id}.crt"));
@@ -93,7 +102,6 @@ impl Issuer<'_> {
         }
         all.retain(|certificate| {
             self.now < certificate.expires
-                && !self.revoked.contains(&certificate.serial)
                 && self.ca_certs.iter().any(|ca| ca.subject == certificate.serial.issuer)
         });
         Ok(all.into_iter().map(|certificate| (certificate.serial.clone(), certificate)).collect())

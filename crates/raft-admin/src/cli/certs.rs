@@ -65,9 +65,9 @@ pub(super) struct Certs {
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u64).range(1..))]
     node: Vec<u64>,
 
-    /// Revoke all certificates of a client, or of a node such as n1, and issue a new one. Nodes
+    /// Revoke all certificates of a client, or of a node such as n1, and replace its files. Nodes
     /// that have the new `ca.crl` disconnect and refuse the old ones. Can be repeated
-    #[arg(long, value_name = "NAME", conflicts_with_all = ["new_authority", "remove_old_authority"])]
+    #[arg(long, value_name = "NAME", conflicts_with_all = ["clients", "new_authority", "remove_old_authority"])]
     revoke: Vec<String>,
 
     /// Add a new trusted CA. The next run of this command reissues the certificates with it
@@ -139,6 +139,7 @@ impl Certs {
         let change = match (self.new_authority, self.remove_old_authority) {
             (true, _) => Change::AddCa,
             (_, true) => Change::RemoveOldCas,
+            _ if !plan.revoke.is_empty() => Change::Revoke,
             _ => Change::Renew,
         };
         let report = issue(&plan, change)
@@ -194,8 +195,9 @@ fn describe(plan: &CertificatePlan, report: &IssueReport, change: Change) -> Str
         && report.written.iter().any(|path| path.extension() == Some("crt".as_ref()))
     {
         line("If the nodes run on other machines, copy to each of them:".to_owned());
+        let crl = if report.has_crl { " ca.crl" } else { "" };
         for (id, _) in &plan.nodes {
-            line(format!("  {id}: ca.crt {id}.crt {id}.key"));
+            line(format!("  {id}: ca.crt{crl} {id}.crt {id}.key"));
         }
     }
     line(

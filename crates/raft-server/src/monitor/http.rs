@@ -283,7 +283,7 @@ impl HealthService {
     async fn check_ready(&self) -> Result<(), String> {
         let context = &self.instruments.get().ok_or(STARTING)?.context;
         if let Some(tls) = context.node.security.tls() {
-            tls.certificates().check_valid(time::OffsetDateTime::now_utc())?;
+            tls.check_valid()?;
         }
         // A starting node may be about to catch up, and the read waits for that.
         let view = context.handle.view();

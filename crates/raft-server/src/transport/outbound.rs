@@ -92,8 +92,6 @@ const REMOVED_PEER_LINGER: Duration = Duration::from_secs(3);
 const BACKOFF_MIN: Duration = Duration::from_millis(50);
 pub(super) const BACKOFF_MAX: Duration = Duration::from_millis(500);
 
-const REVERIFYING: &str = "the CAs or the CRLs have changed, so the peer must be verified again";
-
 /// The backoff after a rejection.
 const BACKOFF_REJECTED: Duration = Duration::from_secs(5);
 
@@ -149,7 +147,11 @@ impl Dialer {
             let trust_changed = self.me.security.trust_changed();
             let broken = tokio::select! {
                 broken = self.stream() => broken,
-                () = trust_changed => StreamEnd::Lost(REVERIFYING.to_owned()),
+                // The peer must be verified again. That is no fault of the link.
+                () = trust_changed => {
+                    self.outbox.close();
+                    continue;
+                }
             };
             self.outbox.close();
             self.report_stream_end(&broken);

@@ -3,6 +3,7 @@
 use std::fs;
 
 use futures_util::stream::{self, StreamExt as _};
+use nix::sys::signal::Signal;
 use raft_api::etcd::kv_client::KvClient;
 use raft_api::etcd::watch_client::WatchClient;
 use raft_api::etcd::watch_request::RequestUnion;
@@ -12,8 +13,9 @@ use test_support::{Cluster, text, until, within};
 use tokio::net::TcpStream;
 use tonic::Streaming;
 
+use crate::http::await_response;
 use crate::permissions::{dial, edit, started};
-use crate::tls::{certs, channel};
+use crate::tls::{certs, channel, logged};
 
 const KEY: &str = "web/config";
 
@@ -88,4 +90,23 @@ async fn deleting_the_access_section_applies_its_default() {
     assert_open(&cluster, &mut admin).await;
     let output = cluster.run_client(&["--cert", "certs/web.pem", "get", KEY]);
     assert!(!output.status.success(), "{}", text(&output.stdout));
+}
+
+#[tokio::test]
+async fn a_node_enforces_a_list_that_revokes_itself_and_outlasts_its_file() {
+    let cluster = started().await;
+    let mut revoked = watch(&cluster, "web").await;
+    let own = ["certs/n1.crt", "certs/n1.key"].map(|name| cluster.path(name));
+    let own = own.map(|path| (fs::read(&path).unwrap(), path));
+    cluster.signal(1, Signal::SIGSTOP);
+    certs(&cluster, &["--revoke", "n1", "--revoke", "web"]);
+    for (content, path) in own {
+        fs::write(path, content).unwrap();
+    }
+    cluster.signal(1, Signal::SIGCONT);
+    within(revoked.message()).await.unwrap_err();
+    await_response(&cluster, 1, "/readyz", 503, "the node's certificate has been revoked").await;
+
+    fs::remove_file(cluster.path("certs/ca.crl")).unwrap();
+    logged(&cluster, "restart the node to accept them again").await;
 }

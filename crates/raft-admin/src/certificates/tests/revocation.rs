@@ -3,7 +3,7 @@
 use super::*;
 
 fn revoke(dir: &Path, name: &str) -> Result<IssueReport, IssueError> {
-    issue(&CertificatePlan { revoke: [name.to_owned()].into(), ..wanted(dir) }, Change::Renew)
+    issue(&CertificatePlan { revoke: [name.to_owned()].into(), ..wanted(dir) }, Change::Revoke)
 }
 
 fn load(dir: &Path, id: u64) -> Result<Credentials, String> {
@@ -96,4 +96,40 @@ fn a_crl_that_cannot_be_enforced_is_rejected() {
         fs::write(dir.join(CRL), content).unwrap();
         load(dir, 1).unwrap();
     }
+}
+
+#[test]
+fn only_a_newer_list_undoes_a_revocation_on_a_running_node() {
+    let dir = tempfile::tempdir().unwrap();
+    let dir = dir.path();
+    let read = || NodeFiles::read(dir, NodeId(1)).unwrap().check("demo", NodeId(1)).unwrap();
+    issue(&wanted(dir), Change::Renew).unwrap();
+    let without_list = read();
+    revoke(dir, "web").unwrap();
+    let older = read();
+    revoke(dir, "admin").unwrap();
+    let newer = read();
+    newer.check_replaces(&older).unwrap();
+    older.check_replaces(&newer).unwrap_err();
+    without_list.check_replaces(&older).unwrap_err();
+
+    // After a lost list, revoking a name again finds its first certificate too.
+    fs::remove_file(dir.join(CRL)).unwrap();
+    assert_eq!(revoke(dir, "web").unwrap().revoked, 2);
+    read().check_replaces(&newer).unwrap_err();
+
+    fs::remove_file(dir.join(CRL)).unwrap();
+    for step in [Change::AddCa, Change::Renew, Change::RemoveOldCas] {
+        issue(&wanted(dir), step).unwrap();
+    }
+    read().check_replaces(&newer).unwrap();
+}
+
+#[test]
+fn a_revocation_changes_no_other_file() {
+    let dir = tempfile::tempdir().unwrap();
+    let dir = dir.path();
+    issue(&wanted(dir), Change::Renew).unwrap();
+    fs::remove_file(dir.join("n2.key")).unwrap();
+    assert_eq!(names(&revoke(dir, "web").unwrap()), [CRL, "web.pem"]);
 }

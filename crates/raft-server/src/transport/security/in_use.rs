@@ -58,10 +58,21 @@ impl ActiveCertificates {
         naming: &Naming,
         id: NodeId,
     ) -> Result<Option<Self>, CertificatesError> {
-        match naming {
+        let read = match naming {
             Naming::Cluster(settings) => self.read_directory(settings, id),
             Naming::Hosts(ports) => self.read_ports(ports),
+        };
+        let Some(new) = read? else { return Ok(None) };
+        new.all().zip(self.all()).try_for_each(|(new, former)| new.check_replaces(former))?;
+        if new.all().any(|own| own.revoked.are_all_foreign(&own.trusted)) {
+            tracing::warn!(node = %id, "no CRL in the file is from a trusted CA, so it can only apply to an intermediate CA");
         }
+        Ok(Some(new))
+    }
+
+    /// Checks that none of the node's own certificates is revoked.
+    pub(super) fn check_not_revoked(&self) -> Result<(), CertificatesError> {
+        self.all().try_for_each(|own| own.check_not_revoked())
     }
 
     fn read_directory(

@@ -67,6 +67,7 @@ impl NodeTls {
         id: NodeId,
     ) -> Result<Self, CertificatesError> {
         let in_use = ActiveCertificates::default().reload(&naming, id)?.unwrap_or_default();
+        in_use.check_not_revoked()?;
         Ok(Self {
             id,
             cluster: config.name.clone(),
@@ -163,6 +164,14 @@ impl NodeTls {
         Arc::clone(first.expect("at least one port uses TLS"))
     }
 
+    /// Checks that peers and clients can still open connections.
+    pub(crate) fn check_valid(&self) -> Result<(), String> {
+        if self.in_use().check_not_revoked().is_err() {
+            return Err("the node's certificate has been revoked".to_owned());
+        }
+        self.certificates().check_valid(time::OffsetDateTime::now_utc())
+    }
+
     /// Logs an expiring or expired certificate, unless that would repeat `last`. Returns the file
     /// name and the days remaining.
     fn warn_of_expiry(&self, last: Option<&(String, i64)>) -> Option<(String, i64)> {
@@ -227,7 +236,9 @@ impl NodeTls {
         if results[0] == Ok(true) {
             self.renewals.send_replace(());
         }
-        let errors: Vec<String> = results.into_iter().filter_map(Result::err).collect();
+        let revoked = self.in_use().check_not_revoked().map_err(|error| error.to_string());
+        let errors: Vec<String> =
+            results.into_iter().filter_map(Result::err).chain(revoked.err()).collect();
         (has_changed, errors.join("; "))
     }
 
