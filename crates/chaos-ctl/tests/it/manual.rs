@@ -254,7 +254,7 @@ fn tls_guide_commands_work() {
     let mut script = start_with_tls(&cluster);
     script.push("raft-client --cert certs/web.pem put web/greeting hello".to_owned());
     let commands = console_commands(&read("docs/guides/tls.md"));
-    assert_eq!(commands.len(), 4, "{commands:?}");
+    assert_eq!(commands.len(), 5, "{commands:?}");
     script.extend(commands);
     // The nodes need a moment to load the certificates from the new CA.
     script.push(
