@@ -247,6 +247,10 @@
     - file: crates/raft-replica/src/driver.rs
       find: self.send_first_heartbeat(now);
       replace: ''
+    # The read that measures the lag starts a heartbeat round too.
+    - file: crates/raft-replica/src/driver/health.rs
+      find: self.replica.node().leader().is_some() && self.health
+      replace: self.replica.node().leader().is_some() && !(self.replica.is_leader() && self.replica.applied() < self.replica.node().last().index) && self.health
 
 - name: a repeated heartbeat starts a new round
   found_by:
